@@ -170,12 +170,13 @@ class Group:
 class Sink:
     """smtp-sink of Postfix on a port of 127.0.0.1."""
 
-    def __init__(self, port, counts):
+    def __init__(self, port, counts, defers=False):
+        """defers: whether each recipient gets the reply 450."""
         self.port = port
         self.counts = Path(counts) / f'sink.{port}'
         self._out = self.counts.open('wb')
         self.process = subprocess.Popen(
-            [SINK, '-c', '-u', 'nobody', '-m', '2000', f'127.0.0.1:{port}', '1000'],
+            [SINK, '-c', '-u', 'nobody', '-m', '2000', *(['-r', 'rcpt'] if defers else []), f'127.0.0.1:{port}', '1000'],
             stdout=self._out, stderr=subprocess.DEVNULL)
         try:
             wait_until(lambda: answers(port), 10, 'smtp-sink is ready')

@@ -18,4 +18,4 @@ http:
 # The first cluster document. After the first start, change it with "mailraft config apply".
 zones:
   default:
-    connections: 50             # all deliveries together
+    port: 25

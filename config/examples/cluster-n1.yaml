@@ -29,5 +29,5 @@ http:
   # anonymous: [send, read]     # their rights without an account; by default, only clients on loopback have any
 
 zones:                          # first version of the cluster document
-  default: { connections: 50 }
+  default: {}
   offers:  { connections: 20, senderDomains: [offers.example.com, "*.news.example.com"] }

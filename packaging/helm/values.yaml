@@ -37,7 +37,7 @@ settings: {}
 # First version of the cluster document. After the installation, change the document with "mailraft config apply".
 firstDocument:
   zones:
-    default: { connections: 50 }
+    default: {}
 
 networkPolicy:
   enabled: true

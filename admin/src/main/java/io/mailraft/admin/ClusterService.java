@@ -24,6 +24,7 @@ import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.dns.DnssecStatus;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Assignments;
@@ -195,12 +196,19 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .assignment()
             .map(assignment -> assignment.assignments().zones().getOrDefault(name, List.of()))
             .orElse(List.of());
+    boolean isUnlimited =
+        queue
+            .settings()
+            .map(settings -> settings.zones().get(name))
+            .filter(ZoneConfig::isUnlimited)
+            .isPresent();
     servers.forEach(
         share ->
             zone.addServers(
                 ZoneServer.newBuilder()
                     .setNode(share.node())
-                    .setConnections(share.connections())
+                    .setConnections(isUnlimited ? 0 : share.connections())
+                    .setUnlimited(isUnlimited)
                     .addAllSources(share.sources().stream().map(PoolSource::id).toList())));
     cluster
         .targets()

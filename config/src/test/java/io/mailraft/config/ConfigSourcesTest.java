@@ -79,7 +79,7 @@ final class ConfigSourcesTest {
     assertThat(origin(loaded, "log.format")).isEqualTo("json from MAILRAFT_CONFIG_LOG_FORMAT");
     assertThat(origin(loaded, "log.level")).isEqualTo("info from default");
     assertThat(origin(loaded, "smtp.maxMessageBytes")).isEqualTo("1GiB from default");
-    assertThat(origin(loaded, "delivery.idleTimeout")).isEqualTo("30s from default");
+    assertThat(origin(loaded, "delivery.idleTimeout")).isEqualTo("5s from default");
     assertThat(loaded.settings()).noneMatch(setting -> setting.key().startsWith("zones"));
   }
 

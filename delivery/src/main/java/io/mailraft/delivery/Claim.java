@@ -1,6 +1,7 @@
 package io.mailraft.delivery;
 
 import io.mailraft.config.flow.Flow;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -24,6 +25,7 @@ import java.util.Optional;
  * @param incidents crashes and stalls during earlier attempts of the message
  * @param flow sender and priority
  * @param weight weight of its tenant
+ * @param uncounted part of the age of the message that does not count towards the expiry
  */
 public record Claim(
     String messageId,
@@ -40,7 +42,8 @@ public record Claim(
     DsnParameters dsn,
     Incidents incidents,
     Flow flow,
-    int weight) {
+    int weight,
+    Duration uncounted) {
 
   /**
    * Crashes and stalls of processes that worked on a message.
@@ -84,7 +87,8 @@ public record Claim(
         DsnParameters.NONE,
         Incidents.NONE,
         Flow.DEFAULT,
-        1);
+        1,
+        Duration.ZERO);
   }
 
   /**
@@ -108,7 +112,8 @@ public record Claim(
         dsn,
         incidents,
         flow,
-        weight);
+        weight,
+        uncounted);
   }
 
   /** Begin of the message ids of probes. Ids of messages are hexadecimal. */

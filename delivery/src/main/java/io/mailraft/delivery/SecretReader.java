@@ -24,4 +24,7 @@ public interface SecretReader {
 
   /** Called if a host has refused a token, so that a later login gets a new one. */
   default void onTokenRefused(ZoneSecurity.Login login) {}
+
+  /** Forgets failed requests for tokens. */
+  default void forgetFailures() {}
 }

@@ -42,6 +42,7 @@ import io.mailraft.node.adapter.QueueDeliveryAdapter;
 import io.mailraft.node.adapter.ReachabilityAdapter;
 import io.mailraft.node.adapter.RefusalAdapter;
 import io.mailraft.node.adapter.ReplicatedStsPolicies;
+import io.mailraft.node.adapter.RetryAdapter;
 import io.mailraft.node.adapter.SourceAddressWatcher;
 import io.mailraft.node.adapter.ZoneAdapter;
 import io.mailraft.node.log.LoggingSetup;
@@ -185,6 +186,7 @@ public final class Node implements AutoCloseable {
     this.delivery = createDelivery(context, returnPaths, probes);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
     queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
+    queue.health().faults().reportFullZones(delivery::fullZones);
     queue.health().faults().reportZonesWithoutSource(() -> delivery.zonesWithoutSource().keySet());
     this.feedback = new FeedbackModule(context, security, policy, returnPaths, delivery.dns());
     this.claimPath = policy.createClaimPath(delivery, feedback.unsubscribeLinks()::addTo);
@@ -326,6 +328,7 @@ public final class Node implements AutoCloseable {
             work,
             feedback.deliveryLog(),
             this::applyAssignment));
+    RetryAdapter.follow(queue.entries(), delivery);
     watchdog.start();
     shedder.start();
     security.joins().renewCertificate(background);
@@ -333,6 +336,8 @@ public final class Node implements AutoCloseable {
     clusterLog.start(background);
     background.every("member-metrics", HealthReports.INTERVAL, nodeMetrics::followMembers);
     background.every("reachability", HealthReports.INTERVAL, delivery::checkReachability);
+    background.every(
+        "resolver-settings", Duration.ofSeconds(2), delivery.dns()::followSystemSettings);
     HttpServers httpServers = openHttp();
     try {
       queue.joined().get();

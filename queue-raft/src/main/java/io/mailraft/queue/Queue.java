@@ -921,7 +921,11 @@ public final class Queue implements MessageSubmission, AutoCloseable {
 
   /** Returns access to the operations for deliveries of the messages that a filter includes. */
   public MessageOperations operations(OwnerFilter filter) {
-    return new MessageOperations(replicas, browser(filter), settings.queue().submitTimeout());
+    return new MessageOperations(
+        replicas,
+        browser(filter),
+        Optional.of(entries).filter(_ -> filter.equals(OwnerFilter.ALL)),
+        settings.queue().submitTimeout());
   }
 
   /** Returns the operations on selections of deliveries. */

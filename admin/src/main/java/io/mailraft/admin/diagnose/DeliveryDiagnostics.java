@@ -9,6 +9,7 @@ import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.zone.WarmUp;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.delivery.status.ConnectionUsage;
@@ -222,8 +223,17 @@ public final class DeliveryDiagnostics {
     }
     if (limit.startsWith(SiteStatus.ZONE_LIMIT)) {
       String zone = limit.substring(SiteStatus.ZONE_LIMIT.length());
+      if (Optional.ofNullable(assignment.get().settings().zones().get(zone))
+          .filter(ZoneConfig::isUnlimited)
+          .isPresent()) {
+        return "this node has no memory or files for more connections of zone " + zone;
+      }
       int share = assignment.get().connections().getOrDefault(zone, 0);
       return "all %d connections of zone %s on this node are in use".formatted(share, zone);
+    }
+    if (limit.startsWith(Throttle.RECEIVER)) {
+      return "%s gets at most %d connections of the cluster by default; set connections in receivers"
+          .formatted(limit.substring(Throttle.RECEIVER.length()), Throttle.RECEIVER_CONNECTIONS);
     }
     int profiles = RuleVersions.common(queue.cluster().nodes().values());
     Optional<Throttle> throttle =

@@ -12,6 +12,7 @@ import io.mailraft.config.problem.Setting;
 import io.mailraft.config.receiver.Automation;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.zone.ReceiverResolver;
 import io.mailraft.config.zone.ZoneConfig;
@@ -172,7 +173,12 @@ public final class EffectiveSettingsRpc {
     ReceiverKey<Automation> automation = ReceiverKey.AUTOMATION;
     for (String limit : List.of("rate", "connections")) {
       if (settings.stream().noneMatch(setting -> setting.key().equals(limit))) {
-        settings.add(new Setting(limit, "unlimited", Setting.DEFAULT));
+        boolean hasDefault = limit.equals("connections") && zone.host().isEmpty();
+        settings.add(
+            new Setting(
+                limit,
+                hasDefault ? String.valueOf(Throttle.RECEIVER_CONNECTIONS) : "unlimited",
+                Setting.DEFAULT));
       }
     }
     if (settings.stream().noneMatch(setting -> setting.key().equals(automation.name()))) {

@@ -31,7 +31,7 @@ public final class ClusterNotices {
 
   /** Returns the present notices. */
   public List<String> list() {
-    List<String> all = new ArrayList<>();
+    List<String> all = new ArrayList<>(fullZones());
     String olderNodes = queue.olderNodes();
     if (!olderNodes.isEmpty()) {
       all.add(
@@ -89,6 +89,23 @@ public final class ClusterNotices {
                 .toList())
         .ifPresent(all::add);
     return all;
+  }
+
+  private List<String> fullZones() {
+    return queue.members().present().stream()
+        .flatMap(member -> queue.health().reports().of(member.name()).stream())
+        .flatMap(report -> report.getFullZonesList().stream())
+        .distinct()
+        .sorted()
+        .flatMap(name -> queue.settings().map(settings -> settings.zones().get(name)).stream())
+        .map(
+            zone ->
+                zone.isUnlimited()
+                    ? "mail of zone %s waits for connections; raise the heap or the limit of open files"
+                        .formatted(zone.name())
+                    : "mail of zone %1$s waits for its %2$d connections; raise zones.%1$s.connections if the receivers allow it"
+                        .formatted(zone.name(), zone.connections()))
+        .toList();
   }
 
   /**

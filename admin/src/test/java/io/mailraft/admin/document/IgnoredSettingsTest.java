@@ -18,7 +18,7 @@ class IgnoredSettingsTest {
 
   @Test
   void sections_with_only_defaults_are_not_compared() throws ConfigException {
-    assertThat(differences("zones: { default: { connections: 50 } }")).isEmpty();
+    assertThat(differences("zones: { default: { port: 25 } }")).isEmpty();
     assertThat(IgnoredSettings.differences("zones: { a: {} }", "zones: { a: {}, default: {} }"))
         .isEmpty();
   }
@@ -51,6 +51,7 @@ class IgnoredSettingsTest {
     assertThat(differences("zones: { default: { host: 127.0.0.1, port: 26 }, test: {} }"))
         .containsExactly(
             "zones.bulk: only in the document",
+            "zones.default.connections: 20 in the file, unlimited in the document",
             "zones.default.host: 127.0.0.1 in the file, absent in the document",
             "zones.test: only in the file");
     assertThat(differences("receivers: { a.example: { connections: 2 } }"))

@@ -122,6 +122,7 @@ public record ClusterDocumentSettings(
     for (ZoneConfig zone : zones.values()) {
       zone.security()
           .login()
+          .filter(login -> !login.secret().isEmpty())
           .ifPresent(login -> names.put("zones." + zone.name() + ".auth.secret", login.secret()));
       zone.security()
           .login()

@@ -46,7 +46,7 @@ public final class ReceiverKey<T> {
 
   /** Age at which a delivery expires if an attempt is deferred or none is possible. */
   public static final ReceiverKey<Duration> EXPIRE_AFTER =
-      duration("expireAfter", Duration.ofDays(2), Duration.ofSeconds(1), Duration.ofDays(30));
+      duration("expireAfter", Duration.ofDays(5), Duration.ofSeconds(1), Duration.ofDays(30));
 
   /** Timeout of one TCP connection attempt. */
   public static final ReceiverKey<Duration> CONNECT_TIMEOUT =
@@ -74,7 +74,7 @@ public final class ReceiverKey<T> {
 
   /** Time for which an unused connection stays open. */
   public static final ReceiverKey<Duration> IDLE_TIMEOUT =
-      timeout("idleTimeout", Duration.ofSeconds(30));
+      timeout("idleTimeout", Duration.ofSeconds(5));
 
   /** Maximum number of messages over one connection. */
   public static final ReceiverKey<Integer> MAX_MESSAGES_PER_CONNECTION =

@@ -36,6 +36,12 @@ public record Throttle(
   /** Key prefix of entries for MX hosts. */
   public static final String MX = "mx:";
 
+  /** Connections to a receiver for which nothing is set, as in Postfix. */
+  public static final int RECEIVER_CONNECTIONS = 20;
+
+  /** Prefix of the counters of {@link #RECEIVER_CONNECTIONS}, before a site or an address. */
+  public static final String RECEIVER = "receiver:";
+
   private static final char ZONE_END = '/';
 
   /**

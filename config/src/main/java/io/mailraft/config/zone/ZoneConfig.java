@@ -1,6 +1,7 @@
 package io.mailraft.config.zone;
 
 import io.mailraft.config.receiver.ReceiverTable;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.Rate;
 import java.util.Optional;
@@ -9,7 +10,8 @@ import java.util.Optional;
  * A sending zone.
  *
  * @param name name of the zone; 1 to 63 of {@code a-z 0-9 - _}
- * @param connections maximum number of open connections of this zone, over all nodes
+ * @param connections maximum number of open connections of this zone, over all nodes; or {@link
+ *     #UNLIMITED}
  * @param host fixed next hop, a name or an address; if absent, MX records determine the hosts
  * @param port port of the next hop, or of every MX host
  * @param routing rules that assign mail to this zone
@@ -30,6 +32,14 @@ public record ZoneConfig(
     ReceiverTable receivers,
     ZoneSecurity security,
     ZoneIdentity identity) {
+
+  /** Connections of a zone that only the memory and files of its nodes limit. Above any setting. */
+  public static final int UNLIMITED = 1_000_000;
+
+  /** Returns whether the zone has no limit of connections. */
+  public boolean isUnlimited() {
+    return connections == UNLIMITED;
+  }
 
   /** Creates a zone with the default security. */
   public ZoneConfig(
@@ -82,7 +92,7 @@ public record ZoneConfig(
     // Uses the canonical constructor, so that the compiler asks for each new component.
     return new ZoneConfig(
         name,
-        connections,
+        isUnlimited() ? Throttle.RECEIVER_CONNECTIONS : connections,
         Optional.of(nextHop.host()),
         nextHop.port(),
         routing,

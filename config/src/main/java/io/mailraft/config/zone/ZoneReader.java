@@ -2,6 +2,7 @@ package io.mailraft.config.zone;
 
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.receiver.ReceiverReader;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.value.Rate;
@@ -20,7 +21,7 @@ public final class ZoneReader {
   private static final TextForm NAME = TextForm.of("a-z0-9_-", 1, 63);
   private static final int ZONES_MAX = 1000;
   private static final int CONNECTIONS_MAX = 100_000;
-  private static final int CONNECTIONS = 50;
+
   private static final int SMTP_PORT = 25;
 
   private ZoneReader() {}
@@ -70,7 +71,7 @@ public final class ZoneReader {
     ZoneConfig zone =
         new ZoneConfig(
             name,
-            section.integer("connections", CONNECTIONS, 1, CONNECTIONS_MAX),
+            connections(section),
             section.value("host", ZoneReader::host),
             section.integer("port", SMTP_PORT, 1, 65_535),
             routing.read(name, section),
@@ -83,6 +84,14 @@ public final class ZoneReader {
                 section.value("notificationSender", MailAddress::parse)));
     section.end();
     return zone;
+  }
+
+  private static int connections(YamlSection zone) {
+    if (zone.has("connections") || zone.has("host")) {
+      return zone.integer("connections", Throttle.RECEIVER_CONNECTIONS, 1, CONNECTIONS_MAX);
+    }
+    var _ = zone.value("connections", "unlimited", text -> text); // Lists the key with its default.
+    return ZoneConfig.UNLIMITED;
   }
 
   private static String host(String text) {

@@ -29,7 +29,8 @@ public record ZoneSecurity(
   /**
    * Login with SMTP AUTH (RFC 4954), or at a proxy.
    *
-   * @param secret name of the secret that contains the password, or the client secret of OAuth 2.0
+   * @param secret name of the secret that contains the password, or the client secret of OAuth 2.0;
+   *     empty for a public client (RFC 6749 2.1)
    * @param oauth2 source of access tokens, which replace the password
    */
   public record Login(String user, String secret, Optional<OAuth2> oauth2) {

@@ -59,6 +59,11 @@ final class ZoneSecurityReader {
   private static ZoneSecurity.Login hostLogin(YamlSection section) {
     Optional<ZoneSecurity.OAuth2> oauth2 =
         section.has("oauth2") ? oauth2(section.section("oauth2")) : Optional.empty();
+    if (oauth2.flatMap(ZoneSecurity.OAuth2::refreshToken).isPresent() && !section.has("secret")) {
+      Optional<String> user = section.value("user", ZoneSecurityReader::user);
+      require(section, "user");
+      return new ZoneSecurity.Login(user.orElse(""), "", oauth2);
+    }
     ZoneSecurity.Login login = login(section);
     return new ZoneSecurity.Login(login.user(), login.secret(), oauth2);
   }

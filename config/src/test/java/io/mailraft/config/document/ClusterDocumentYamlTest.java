@@ -111,14 +111,14 @@ final class ClusterDocumentYamlTest {
             "eu",
             new ZoneConfig(
                 "eu",
-                50,
+                ZoneConfig.UNLIMITED,
                 Optional.empty(),
                 25,
                 ZoneRouting.NONE,
                 new ZonePool(List.of(PLAIN_SOURCE), ZonePool.Ipv6.AUTO, ZonePool.PoolHash.NONE),
                 Optional.empty()));
     assertThat(ClusterDocumentYaml.parse("zones: { eu: { pool: [] } }", "f").zones())
-        .containsEntry("eu", new ZoneConfig("eu", 50, Optional.empty(), 25));
+        .containsEntry("eu", new ZoneConfig("eu", ZoneConfig.UNLIMITED, Optional.empty(), 25));
   }
 
   @Test

@@ -158,7 +158,7 @@ final class ConfigDefaultsTest {
   void one_zone_delivers_by_mx_lookup() {
     assertThat(config.zones()).containsOnlyKeys("default");
     assertThat(config.zones().get("default"))
-        .isEqualTo(new ZoneConfig("default", 50, Optional.empty(), 25));
+        .isEqualTo(new ZoneConfig("default", ZoneConfig.UNLIMITED, Optional.empty(), 25));
   }
 
   @Test
@@ -175,14 +175,14 @@ final class ConfigDefaultsTest {
             Duration.ofMinutes(75),
             Duration.ofHours(2),
             Duration.ofHours(4));
-    assertThat(receivers.get(ReceiverKey.EXPIRE_AFTER)).isEqualTo(Duration.ofDays(2));
+    assertThat(receivers.get(ReceiverKey.EXPIRE_AFTER)).isEqualTo(Duration.ofDays(5));
     assertThat(receivers.get(ReceiverKey.CONNECT_TIMEOUT)).isEqualTo(Duration.ofSeconds(30));
     assertThat(receivers.get(ReceiverKey.GREETING_TIMEOUT)).isEqualTo(Duration.ofMinutes(5));
     assertThat(receivers.get(ReceiverKey.COMMAND_TIMEOUT)).isEqualTo(Duration.ofMinutes(5));
     assertThat(receivers.get(ReceiverKey.DATA_START_TIMEOUT)).isEqualTo(Duration.ofMinutes(2));
     assertThat(receivers.get(ReceiverKey.DATA_BLOCK_TIMEOUT)).isEqualTo(Duration.ofMinutes(3));
     assertThat(receivers.get(ReceiverKey.DATA_END_TIMEOUT)).isEqualTo(Duration.ofMinutes(10));
-    assertThat(receivers.get(ReceiverKey.IDLE_TIMEOUT)).isEqualTo(Duration.ofSeconds(30));
+    assertThat(receivers.get(ReceiverKey.IDLE_TIMEOUT)).isEqualTo(Duration.ofSeconds(5));
     assertThat(receivers.get(ReceiverKey.MAX_MESSAGES_PER_CONNECTION)).isEqualTo(1000);
     assertThat(receivers.get(ReceiverKey.MAX_RECIPIENTS_PER_TRANSACTION)).isEqualTo(100);
   }

@@ -212,7 +212,7 @@ final class ConfigMappingTest {
         .isEqualTo(
             Map.of(
                 "bulk", new ZoneConfig("bulk", 5, Optional.of("relay.example"), 2526),
-                "local", new ZoneConfig("local", 50, Optional.of("127.0.0.1"), 25),
+                "local", new ZoneConfig("local", 20, Optional.of("127.0.0.1"), 25),
                 "default", new ZoneConfig("default", 9, Optional.empty(), 25)));
     assertThat(config.delivery())
         .isEqualTo(

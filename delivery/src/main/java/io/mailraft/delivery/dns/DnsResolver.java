@@ -7,11 +7,12 @@ import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -19,11 +20,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.xbill.DNS.AAAARecord;
+import org.xbill.DNS.ARecord;
+import org.xbill.DNS.DClass;
 import org.xbill.DNS.ExtendedResolver;
 import org.xbill.DNS.NSEC3Record;
 import org.xbill.DNS.NSECRecord;
@@ -31,7 +36,6 @@ import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
 import org.xbill.DNS.ResolverConfig;
-import org.xbill.DNS.SimpleResolver;
 import org.xbill.DNS.TXTRecord;
 import org.xbill.DNS.TextParseException;
 import org.xbill.DNS.Type;
@@ -114,9 +118,13 @@ public final class DnsResolver {
     }
   }
 
-  private final Resolver resolver;
+  /** Name servers in use. A lookup keeps them, so that its trust matches its answer. */
+  private record Upstream(ResolverSettings settings, Resolver resolver, boolean isTrusted) {}
+
+  private final DnsConfig config;
+  private final Path etc;
   private final Executor executor;
-  private final HostsFileParser hostsFile = new HostsFileParser();
+
   private final AsyncCache<Question, Answer> answers;
   private final Semaphore optionalLookups = new Semaphore(OPTIONAL_LOOKUPS_MAX);
 
@@ -124,37 +132,28 @@ public final class DnsResolver {
   private final Semaphore validationMemory = new Semaphore((int) CACHE_BYTES_MAX);
 
   private final boolean validates;
-  private final boolean trusted;
-  private final String servers;
+  private volatile Upstream upstream;
   private volatile boolean authenticatedSeen;
   private volatile Optional<AnsweredQuery> lastAnswered = Optional.empty();
 
   public DnsResolver(DnsConfig config, Executor executor) {
+    this(config, executor, Path.of("/etc"));
+  }
+
+  /**
+   * @param etc directory with the files {@code resolv.conf} and {@code hosts}
+   */
+  DnsResolver(DnsConfig config, Executor executor, Path etc) {
+    this.config = config;
+    this.etc = etc;
+    this.executor = executor;
+    this.validates = config.validate();
     List<InetSocketAddress> addresses =
         config.servers().isEmpty()
             ? ResolverConfig.getCurrentConfig().servers()
             : config.servers().stream().map(HostPort::toSocketAddress).toList();
-    List<Resolver> resolvers = new ArrayList<>();
-    for (InetSocketAddress address : addresses) {
-      SimpleResolver one = new SimpleResolver(address);
-      one.setTimeout(config.timeout());
-      one.setIoClientFactory(new AnswerScreen());
-      resolvers.add(one);
-    }
-    ExtendedResolver all = new LimitingResolver(resolvers);
-    all.setRetries(ROUNDS_MAX);
-    all.setTimeout(
-        config.timeout().multipliedBy((long) ROUNDS_MAX * Math.max(1, resolvers.size())));
-    this.executor = executor;
-    this.validates = config.validate();
-    this.trusted =
-        config.trusted()
-            || addresses.stream().allMatch(address -> address.getAddress().isLoopbackAddress());
-    this.servers =
-        addresses.stream()
-            .map(address -> address.getAddress().getHostAddress())
-            .collect(Collectors.joining(", "));
-    this.resolver = validates ? validating(all, config.trustAnchors()) : all;
+    this.upstream =
+        upstream(systemSettings().orElseGet(() -> new ResolverSettings(addresses, List.of(), 1)));
     this.answers =
         Caffeine.newBuilder()
             .maximumWeight(CACHE_BYTES_MAX)
@@ -163,6 +162,52 @@ public final class DnsResolver {
             .executor(executor)
             .expireAfter(Expiry.<Question, Answer>creating((question, answer) -> ttl(answer)))
             .buildAsync();
+  }
+
+  private Optional<ResolverSettings> systemSettings() {
+    return config.servers().isEmpty()
+        ? ResolverSettings.read(etc.resolve("resolv.conf"))
+        : Optional.empty();
+  }
+
+  private Upstream upstream(ResolverSettings settings) {
+    List<InetSocketAddress> addresses = settings.servers();
+    ExtendedResolver all =
+        new LimitingResolver(
+            addresses.stream()
+                .<Resolver>map(address -> new NameServer(address, config.timeout()))
+                .toList());
+    all.setRetries(ROUNDS_MAX);
+    all.setTimeout(
+        config.timeout().multipliedBy((long) ROUNDS_MAX * Math.max(1, addresses.size())));
+    return new Upstream(
+        settings,
+        validates ? validating(all, config.trustAnchors()) : all,
+        config.trusted()
+            || addresses.stream().allMatch(address -> address.getAddress().isLoopbackAddress()));
+  }
+
+  /** Applies a change of {@code resolv.conf}. Reads the file; called periodically by one thread. */
+  public void followSystemSettings() {
+    Optional<ResolverSettings> changed =
+        systemSettings().filter(settings -> !settings.equals(upstream.settings()));
+    if (changed.isPresent()) {
+      upstream = upstream(changed.get());
+      authenticatedSeen = false;
+      answers.synchronous().invalidateAll();
+      LOG.info("resolv.conf has changed servers=\"{}\"", servers());
+    }
+  }
+
+  /** Removes failures and negative answers from the cache. */
+  public void forgetFailures() {
+    answers
+        .asMap()
+        .values()
+        .removeIf(
+            answer ->
+                answer.state() == Future.State.SUCCESS
+                    && !(answer.resultNow() instanceof Answer.Found));
   }
 
   private static Resolver validating(Resolver resolver, List<String> trustAnchors) {
@@ -179,7 +224,9 @@ public final class DnsResolver {
 
   /** Returns the addresses of the name servers, for messages. */
   public String servers() {
-    return servers;
+    return upstream.settings().servers().stream()
+        .map(address -> address.getAddress().getHostAddress())
+        .collect(Collectors.joining(", "));
   }
 
   /** Returns the last query with an answer, which can be negative; empty if there was none. */
@@ -189,6 +236,7 @@ public final class DnsResolver {
 
   /** Returns whether answers are authenticated. */
   public DnssecStatus dnssec() {
+    String servers = servers();
     if (authenticatedSeen) {
       return new DnssecStatus(
           true, validates ? "validated by this node" : "validated by name server " + servers);
@@ -199,7 +247,7 @@ public final class DnsResolver {
     }
     return new DnssecStatus(
         false,
-        trusted
+        upstream.isTrusted()
             ? "no authenticated answer yet from name server "
                 + servers
                 + "; if it does not validate, set dns.validate"
@@ -279,8 +327,8 @@ public final class DnsResolver {
   }
 
   /**
-   * Looks up a name from the operator's settings. The system's hosts file has priority. Answers
-   * from that file are not authenticated.
+   * Looks up a name from the operator's settings. The system's hosts file has priority, and its
+   * search domains apply. Answers from that file are not authenticated.
    */
   public CompletableFuture<Answer> lookupWithHostsFile(String name, int type) {
     Question question = new Question(name, type, true);
@@ -313,21 +361,54 @@ public final class DnsResolver {
       LOG.debug("invalid domain name name={}", question.name(), e);
       return CompletableFuture.completedFuture(new Answer.NoName());
     }
-    AuthenticationRecorder recorder = new AuthenticationRecorder(resolver);
+    Optional<Answer> ofFile =
+        question.hostsFile() ? inHostsFile(name, question.type()) : Optional.empty();
+    if (ofFile.isPresent()) {
+      return CompletableFuture.completedFuture(ofFile.get());
+    }
+    Upstream used = upstream;
+    AuthenticationRecorder recorder = new AuthenticationRecorder(used.resolver());
     ValidationBudget budget = new ValidationBudget(executor, validationMemory);
     LookupSession.LookupSessionBuilder session =
         LookupSession.builder().resolver(recorder).executor(validates ? budget : executor);
-    if (question.hostsFile()) {
-      session.hostsFileParser(hostsFile);
+    if (question.hostsFile() && !question.name().endsWith(".")) {
+      session.searchPath(used.settings().search()).ndots(used.settings().ndots());
+      name = name.relativize(Name.root);
     }
     return session
         .build()
         .lookupAsync(name, question.type())
-        .thenApply(result -> answer(result, question.type(), recorder.authenticated()))
+        .thenApply(
+            result ->
+                answer(
+                    result,
+                    question.type(),
+                    recorder.authenticated() && (validates || used.isTrusted())))
         .exceptionally(e -> failed(question, e))
         .thenApply(answer -> budget.failure().map(e -> failed(question, e)).orElse(answer))
         .whenComplete((answer, thrown) -> budget.release())
         .thenApply(answer -> remember(question, answer));
+  }
+
+  /** If the file has any address of a name, DNS is not asked for the other address family. */
+  private Optional<Answer> inHostsFile(Name name, int type) {
+    // A parser would keep the old content of the file for minutes.
+    HostsFileParser file = new HostsFileParser(etc.resolve("hosts"));
+    try {
+      Optional<InetAddress> address = file.getAddressForHost(name, type);
+      if (address.isEmpty()) {
+        return file.getAddressForHost(name, type == Type.A ? Type.AAAA : Type.A)
+            .map(_ -> new Answer.NoData());
+      }
+      Record record =
+          type == Type.A
+              ? new ARecord(name, DClass.IN, 0, address.get())
+              : new AAAARecord(name, DClass.IN, 0, address.get());
+      return Optional.of(new Answer.Found(List.of(record), false));
+    } catch (IOException e) {
+      LOG.debug("cannot read the hosts file", e);
+      return Optional.empty();
+    }
   }
 
   private Answer remember(Question question, Answer answer) {
@@ -339,10 +420,10 @@ public final class DnsResolver {
     return answer;
   }
 
-  private Answer answer(LookupResult result, int type, boolean authenticated) {
+  private Answer answer(LookupResult result, int type, boolean reliable) {
     List<Record> records =
         result.getRecords().stream().filter(record -> record.getType() == type).toList();
-    boolean reliable = authenticated && (validates || trusted);
+
     if (reliable && !authenticatedSeen) {
       authenticatedSeen = true;
       LOG.info("DNSSEC active detail=\"{}\"", dnssec().detail());

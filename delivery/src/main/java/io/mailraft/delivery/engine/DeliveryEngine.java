@@ -34,7 +34,6 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.HostFailureCache;
 import io.mailraft.delivery.smtp.LearnedLimits;
-import io.mailraft.delivery.smtp.PendingHandshakeLimit;
 import io.mailraft.delivery.smtp.ReceivedHeader;
 import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.delivery.smtp.TlsHistory;
@@ -73,6 +72,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -162,7 +162,7 @@ public final class DeliveryEngine implements AutoCloseable {
     DeliveryMetrics metrics = new DeliveryMetrics(registry);
     this.resources =
         new EngineResources(
-            new MxResolver(dns, settings.helo(), stsPolicies::of, domainCertificates),
+            new MxResolver(dns, stsPolicies::of, domainCertificates),
             new ConnectionAttempt.Context(
                 new HostAddressResolver(dns, sources, addresses),
                 sources,
@@ -172,7 +172,6 @@ public final class DeliveryEngine implements AutoCloseable {
                 new TlsHistory(),
                 settings.tls().secrets(),
                 proxies,
-                new PendingHandshakeLimit(),
                 classifier,
                 tracer),
             new SmtpTransaction.Context(
@@ -186,7 +185,7 @@ public final class DeliveryEngine implements AutoCloseable {
             metrics,
             loops,
             new SendPermitQueues(queue.permits(), loops),
-            new ConnectionLimits(loops),
+            new ConnectionLimits(loops, System::nanoTime),
             new SourceHealthCache(),
             new Reachability(queue.others(), dns),
             new LimitedDomainMemory(),
@@ -259,6 +258,11 @@ public final class DeliveryEngine implements AutoCloseable {
   /** Returns which proxies of sources have failed, and why; empty if none has. Does not block. */
   public Optional<String> proxyFault() {
     return proxies.fault();
+  }
+
+  /** Returns the zones whose mail is delayed because all connections are in use. Does not block. */
+  public Set<String> fullZones() {
+    return zones.values().stream().filter(Zone::isFull).map(Zone::name).collect(Collectors.toSet());
   }
 
   /**
@@ -353,9 +357,19 @@ public final class DeliveryEngine implements AutoCloseable {
     ConnectionCheck.Tester tester =
         (zone, host) -> Optional.ofNullable(zones.get(zone)).flatMap(known -> known.test(host));
     if (resources.reachability().check(tester, System.nanoTime())) {
-      resources.connectionContext().failures().clear();
-      resources.healthCache().endPausesWithoutAnswer();
+      forgetFailures();
     }
+  }
+
+  /** Forgets the failures of hosts, DNS, TLS and logins, so that waiting mail is tried at once. */
+  public void forgetFailures() {
+    ConnectionAttempt.Context context = resources.connectionContext();
+    dns.forgetFailures();
+    context.failures().clear();
+    context.tlsHistory().forgetFailures();
+    context.secrets().forgetFailures();
+    resources.healthCache().endPauses();
+    zones.values().forEach(Zone::endHolds);
   }
 
   /** Returns the resolver of all DNS lookups. */

@@ -5,6 +5,7 @@ import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.SmtpConnection;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.channel.EventLoop;
+import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -53,7 +54,7 @@ public final class TestConnection implements ConnectionAttempt.Listener {
   }
 
   @Override
-  public boolean useHost(String host) {
+  public boolean useHost(String host, InetAddress address) {
     return true;
   }
 

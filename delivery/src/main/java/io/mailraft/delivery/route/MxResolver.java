@@ -37,7 +37,6 @@ import org.xbill.DNS.Type;
  *   <li>556 5.1.10: null MX (RFC 7505 4.2).
  *   <li>550 5.1.2: the domain does not exist ("bad destination system address", RFC 3463 3.2).
  *   <li>550 5.4.4: the domain exists but cannot receive mail ("unable to route").
- *   <li>554 5.4.6: the best MX host is this node ("routing loop").
  *   <li>451 4.4.3: the DNS lookup failed, so the mail is deferred.
  * </ul>
  */
@@ -49,7 +48,7 @@ public final class MxResolver {
   private static final String IPV6_TAG = "IPv6:";
 
   private final DnsResolver dns;
-  private final String helo;
+
   private final Function<String, CompletableFuture<Optional<StsPolicy>>> stsPolicies;
   private final DomainCertificates domainCertificates;
 
@@ -59,12 +58,11 @@ public final class MxResolver {
    */
   public MxResolver(
       DnsResolver dns,
-      String helo,
       Function<String, CompletableFuture<Optional<StsPolicy>>> stsPolicies,
       DomainCertificates domainCertificates) {
     this.domainCertificates = domainCertificates;
     this.dns = dns;
-    this.helo = helo;
+
     this.stsPolicies = stsPolicies;
   }
 
@@ -213,36 +211,23 @@ public final class MxResolver {
   private Route ofExchanges(String domain, DnsResolver.Answer.Found answer, int port) {
     List<Record> records = answer.records();
     List<Route.Host> hosts = new ArrayList<>();
-    int ownPreference = Integer.MAX_VALUE;
+
     for (Record record : records) {
-      if (record instanceof MXRecord mx) {
-        if (mx.getTarget().equals(Name.root)) {
-          if (records.size() == 1) {
-            return new Route.Refused(
-                SmtpReply.of(556, "5.1.10", "Domain " + domain + " accepts no mail (null MX)"));
-          }
-          continue;
-        }
+      if (record instanceof MXRecord mx && !mx.getTarget().equals(Name.root)) {
         String name = AsciiCase.lower(mx.getTarget().toString(true));
-        if (AsciiCase.equal(name, helo)) {
-          ownPreference = Math.min(ownPreference, mx.getPriority());
-        }
+
         hosts.add(new Route.Host(mx.getPriority(), name, Optional.empty()));
       }
     }
-    int limit = ownPreference;
+
     List<Route.Host> usable =
         hosts.stream()
-            .filter(host -> host.preference() < limit)
             .sorted(Comparator.comparingInt(Route.Host::preference).thenComparing(Route.Host::name))
             .limit(HOSTS_MAX)
             .toList();
     if (usable.isEmpty()) {
       return new Route.Refused(
-          SmtpReply.of(
-              554,
-              "5.4.6",
-              "Mail loop: MX host " + helo + " of " + domain + " has the name of this node"));
+          SmtpReply.of(556, "5.1.10", "Domain " + domain + " accepts no mail (null MX)"));
     }
     boolean isNamed = usable.stream().map(Route.Host::name).anyMatch(domainCertificates::contains);
     return Route.ToSite.of(

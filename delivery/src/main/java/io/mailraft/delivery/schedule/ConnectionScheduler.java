@@ -1,12 +1,10 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.Turns;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -110,14 +108,7 @@ final class ConnectionScheduler {
   }
 
   private static boolean goesBefore(Site waiting, Site connected) {
-    return highestPriority(waiting).compareTo(highestPriority(connected)) < 0;
-  }
-
-  private static Priority highestPriority(Site site) {
-    return site.nextClaims().stream()
-        .map(claim -> claim.flow().priority())
-        .min(Comparator.naturalOrder())
-        .orElse(Priority.NORMAL);
+    return waiting.highestPriority().compareTo(connected.highestPriority()) < 0;
   }
 
   private static void join(FairQueue<Site> waiting, Site site) {
@@ -162,14 +153,14 @@ final class ConnectionScheduler {
       if (full() && (idle.isEmpty() || leaving >= leavingMax())) {
         return WAIT;
       }
-      Site site = untestedNext() ? untested.waiting().poll() : queue.poll();
+      Site site = poll();
       Optional<SiteSource> siteSource =
           sites.choose(site, connectionsMax(site), mayOpenAhead(), now);
       if (siteSource.isEmpty()) {
         site.queued = false;
         // The site has all connections that it can use, or waits for something else.
         setCompeting(site, site.connections() > 0);
-      } else if (!isTested(site, now) && !untested.hasRoom(connectionsMax)) {
+      } else if (!isTested(site, now) && !untested.hasRoom(site, connectionsMax)) {
         join(untested.waiting(), site);
       } else if (full()) {
         putFirst(site);
@@ -185,29 +176,26 @@ final class ConnectionScheduler {
         Optional<ConnectionCharge> charge = sites.acquire(siteSource.get(), now);
         if (charge.isPresent()) {
           if (!isTested(site, now)) {
-            untested.add(charge.get());
+            untested.add(charge.get(), site, now);
           }
           return open(site, siteSource.get(), charge.get());
         }
       }
     }
-    return evictUntested();
+    return WAIT;
   }
 
-  /** Closes an idle connection of an untested site if other untested sites wait for one. */
-  private Step evictUntested() {
-    if (untested.waiting().isEmpty() || leaving >= leavingMax()) {
-      return WAIT;
-    }
-    return idle.stream()
-        .filter(pooled -> pooled.charge().untested)
-        .findFirst()
-        .map(this::evict)
-        .orElse(WAIT);
+  private Site poll() {
+    Optional<Site> next =
+        untested
+            .next(connectionsMax)
+            .filter(site -> queue.isEmpty() || !goesBefore(queue.first(), site));
+    next.ifPresent(untested.waiting()::prefer);
+    return next.isPresent() ? untested.waiting().poll() : queue.poll();
   }
 
   private boolean untestedNext() {
-    return !untested.waiting().isEmpty() && untested.hasRoom(connectionsMax);
+    return untested.next(connectionsMax).isPresent();
   }
 
   private static boolean isTested(Site site, long nowNanos) {
@@ -226,20 +214,11 @@ final class ConnectionScheduler {
     return (full() && !queue.isEmpty()) || !untested.waiting().isEmpty();
   }
 
-  /**
-   * Ends exchanges with silent hosts if a site without a connection waits for one.
-   *
-   * @return whether such a site waits
-   */
-  boolean relieve(long nowNanos) {
-    boolean starved = !untested.waiting().isEmpty() || (full() && anyStarves(nowNanos));
-    if (starved) {
-      untested.relieve(connectionsMax, nowNanos);
-    }
-    return starved;
+  /** Returns whether a site without a connection waits for one. */
+  boolean isStarved(long nowNanos) {
+    return !untested.waiting().isEmpty() || (full() && anyStarves(nowNanos));
   }
 
-  /** Returns whether a site without a connection waits for one. */
   private boolean anyStarves(long nowNanos) {
     for (int i = Math.min(STARVING_CHECKED_MAX, queue.size()); i > 0; i--) {
       Site site = queue.poll();
@@ -256,7 +235,7 @@ final class ConnectionScheduler {
   /** Stops counting a connection whose host does not answer the final dot. */
   void onStalled(PooledConnection pooled) {
     if (stalled.add(pooled, connectionsMax)) {
-      untested.onAnswered(pooled.charge());
+
       untested.remove(pooled.charge());
     }
   }
@@ -322,8 +301,8 @@ final class ConnectionScheduler {
   }
 
   /** Called when a connection has been opened. */
-  void connected(SiteSource siteSource, ConnectionCharge charge, boolean encrypted) {
-    untested.onAnswered(charge);
+  void connected(SiteSource siteSource, boolean encrypted) {
+
     siteSource.opening--;
     siteSource.connected++;
     siteSource.site().opening--;
@@ -339,7 +318,7 @@ final class ConnectionScheduler {
     siteSource.source().connections--;
     siteSource.opening--;
     siteSource.site().opening--;
-    untested.onAnswered(charge);
+
     untested.remove(charge);
     sites.release(siteSource, charge);
   }
@@ -355,6 +334,7 @@ final class ConnectionScheduler {
   /** Called when a connection becomes idle. */
   void markIdle(PooledConnection pooled) {
     idle.add(pooled);
+    untested.remove(pooled.charge());
     pooled.siteSource().idle().addLast(pooled);
     if (!pooled.charge().caps().isEmpty()) {
       limits.idle(pooled.charge().caps(), pooled);
@@ -451,7 +431,7 @@ final class ConnectionScheduler {
       site.leaving--;
       leaving--;
     }
-    untested.onAnswered(pooled.charge());
+
     untested.remove(pooled.charge());
     stalled.remove(pooled);
     sites.release(siteSource, pooled.charge());

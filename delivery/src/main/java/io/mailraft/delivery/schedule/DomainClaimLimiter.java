@@ -55,7 +55,7 @@ final class DomainClaimLimiter {
    */
   private static final long ZERO_LIMIT_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** Number of claims for a domain whose site is paused. They are deferred at once. */
+  /** Number of claims for a domain whose site is paused. */
   private static final int PAUSED_CLAIMS = 8;
 
   /** Reason for returning claims above a limit. */
@@ -389,7 +389,11 @@ final class DomainClaimLimiter {
       double ahead =
           paused
               ? PAUSED_CLAIMS
-              : unthrottled ? domainClaims.endedPerSecond(nowNanos) * AHEAD_SECONDS : share;
+              : unthrottled
+                  ? Math.max(
+                      domainClaims.endedPerSecond(nowNanos) * AHEAD_SECONDS,
+                      2.0 * site.proven / site.domainClaims().size())
+                  : share;
       int claims = Math.clamp((long) Math.ceil(ahead), 1, CLAIMS_MAX);
       limit(domainClaims, domainClaims.inProgress() + claims, isLarge(site), nowNanos);
       trim(site, domainClaims, surplus);

@@ -4,6 +4,8 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.reach.Reachability;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.limit.SiteLimits;
+import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +29,9 @@ final class Handovers {
   private static final Duration SHORT_SILENCE_MAX = Duration.ofSeconds(5);
 
   private static final Duration NEAR_DEADLINE = Duration.ofMinutes(1);
+
+  /** Limit of the silence over several addresses that accept connections and never greet. */
+  private static final Duration GREETING_SILENCE_MAX = Duration.ofMinutes(1);
 
   /**
    * Claims that have waited too long for a silent site. Those that no other node may get still need
@@ -100,6 +105,14 @@ final class Handovers {
     return claims.stream().filter(claim -> !mayLeave(claim)).toList();
   }
 
+  /** Hands over the waiting claims of a site that another node may try. */
+  void handOverWaiting(Site site, SmtpReply reason, long nowNanos, PendingOutcomes outcomes) {
+    reachability
+        .onNoAnswer(zone, site.name(), nowNanos)
+        .ifPresent(
+            node -> send(site.name(), site.takeIf(Handovers::mayLeave), node, reason, outcomes));
+  }
+
   private void send(
       String receiver,
       List<ActiveClaim> claims,
@@ -166,7 +179,9 @@ final class Handovers {
   Optional<Silence> review(Site site, boolean zoneFull, long nowNanos, PendingOutcomes outcomes) {
     endWaiting(site, nowNanos);
     long silentNanos = silentNanos(site, zoneFull, nowNanos);
-    if (silentNanos < SHORT_SILENCE_MAX.toNanos() || site.refusedBy().isPresent()) {
+    if (silentNanos < SHORT_SILENCE_MAX.toNanos()
+        || site.refusedBy().isPresent()
+        || (awaitsGreeting(site, nowNanos) && silentNanos < GREETING_SILENCE_MAX.toNanos())) {
       return Optional.empty();
     }
     SmtpReply reason =
@@ -196,12 +211,28 @@ final class Handovers {
   private long silentNanos(Site site, boolean zoneFull, long nowNanos) {
     long ofSite = site.silentSinceNanos.map(since -> nowNanos - since).orElse(0L);
     long waited = site.first().map(claim -> nowNanos - claim.sinceNanos()).orElse(0L);
-    return zoneFull ? Math.max(ofSite, Math.min(waited, nowNanos - answeredNanos)) : ofSite;
+    boolean isBehindOthers =
+        zoneFull
+            || site.siteSources().values().stream().anyMatch(one -> one.awaitedAddress.isPresent());
+    return isBehindOthers ? Math.max(ofSite, Math.min(waited, nowNanos - answeredNanos)) : ofSite;
+  }
+
+  /** A host that pauses before its greeting would pause for another node, too. */
+  private static boolean awaitsGreeting(Site site, long nowNanos) {
+    return site.attempts()
+        .anyMatch(
+            step ->
+                step.greeting()
+                    && nowNanos - step.sinceNanos()
+                        < ConnectionAttempt.HANDSHAKE_PATIENCE.toNanos());
   }
 
   /** Returns false if a slow site could get a test connection above its connection limit. */
   private static boolean mayBeTested(Site site) {
     return site.connected == 0
-        || site.siteSources().values().stream().allMatch(one -> one.siteLimits.caps().isEmpty());
+        || site.siteSources().values().stream()
+            .allMatch(
+                one ->
+                    one.siteLimits.caps().stream().allMatch(SiteLimits.ConnectionCap::isDefault));
   }
 }

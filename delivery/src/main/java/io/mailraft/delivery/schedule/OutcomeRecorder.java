@@ -146,7 +146,9 @@ public final class OutcomeRecorder {
       ActiveClaim activeClaim, String text, AttemptRoute route, ReplyCategory category) {
     Claim claim = activeClaim.claim();
     ReceiverSettings settings = activeClaim.domainClaims().settings;
-    long ageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - claim.message().bornNanos());
+    long ageMillis =
+        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - claim.message().bornNanos())
+            - claim.uncounted().toMillis();
     Optional<Duration> timeLeft = claim.message().timeLeft(System.nanoTime());
     boolean unreachable =
         !route.connected() && !route.host().isEmpty() && category != ReplyCategory.IP_BLOCKLISTED;
@@ -171,9 +173,14 @@ public final class OutcomeRecorder {
       Duration delay =
           nextZone.isPresent()
               ? Duration.ZERO
-              : settings
-                  .get(ReceiverKey.RETRY)
-                  .next(claim.attempts() + 1, ThreadLocalRandom.current());
+              : FirstRetries.delay(
+                  settings
+                      .get(ReceiverKey.RETRY)
+                      .next(claim.attempts() + 1, ThreadLocalRandom.current()),
+                  claim.attempts(),
+                  claim.flow().priority(),
+                  category,
+                  text);
       if (unreachable && claim.attempts() == 0) {
         delay = untilZoneChange(activeClaim, delay);
       }

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.Priority;
 import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverPolicy;
@@ -14,9 +15,11 @@ import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
+import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -26,6 +29,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * State of one site in one zone: its waiting claims, sources and connections. Guarded by the zone's
@@ -345,6 +349,20 @@ final class Site {
         .values()
         .forEach(siteSource -> siteSource.pinned().addHeads(TENANTS_NAMED_MAX, next));
     return next;
+  }
+
+  Priority highestPriority() {
+    return nextClaims().stream()
+        .map(claim -> claim.flow().priority())
+        .min(Comparator.naturalOrder())
+        .orElse(Priority.NORMAL);
+  }
+
+  /** Returns the progress of the connections that are being opened. */
+  Stream<ConnectionAttempt.Progress> attempts() {
+    return siteSources.values().stream()
+        .flatMap(source -> source.attempts().stream())
+        .map(ConnectionAttempt::progress);
   }
 
   /** Returns the mail of a sender to the site since the first refusal that has named the sender. */

@@ -3,6 +3,7 @@ package io.mailraft.delivery.schedule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.reach.NoAnswer;
+import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
@@ -46,17 +47,19 @@ final class SiteFailures {
   private final ConnectionScheduler scheduler;
   private final DomainClaimLimiter claimLimiter;
   private final Handovers handovers;
+  private final ReplyClassifier classifier;
 
   SiteFailures(
       String zone,
-      DeliveryMetrics metrics,
+      EngineResources resources,
       SiteRegistry sites,
       ConnectionScheduler scheduler,
       DomainClaimLimiter claimLimiter,
       Handovers handovers) {
     this.handovers = handovers;
     this.zone = zone;
-    this.metrics = metrics;
+    this.metrics = resources.metrics();
+    this.classifier = resources.classifier();
     this.sites = sites;
     this.scheduler = scheduler;
     this.claimLimiter = claimLimiter;
@@ -78,18 +81,28 @@ final class SiteFailures {
     AttemptRoute route =
         AttemptRoute.withoutConnection(
             failure == ConnectionAttempt.Failure.NOWHERE ? "" : siteSource.recordedSource(), host);
+    // One failure, or a limit that other nodes have used up, says little about the next connection.
+    boolean concernsOneMessage =
+        failure == ConnectionAttempt.Failure.UNREACHABLE
+            && site.refusedBy().isEmpty()
+            && (siteSource.health().last().isEmpty()
+                || classifier.classify(route.hostName(), reply).category()
+                    == ReplyCategory.RATE_LIMITED);
     switch (failure) {
       case NOWHERE, REFUSES_ALL_MAIL ->
           // Another attempt would end the same way while other connections work.
           site.hold = Optional.of(new Site.Hold(nowNanos + NO_HOST_NANOS, false, reply));
       case UNREACHABLE -> onUnreachable(siteSource, reply, host, nowNanos);
-      case UNBOUND -> siteSource.health().dead(reply, host, nowNanos);
+      case UNBOUND -> sites.pause(siteSource, reply, host, nowNanos);
       case PROXY -> onProxyFailed(siteSource, reply, nowNanos);
       case UNSUITED -> siteSource.health().blockAddressFamily(reply, host, nowNanos);
       case BLOCKLISTED -> blocklist(siteSource, reply, host, nowNanos);
       case NO_SOCKET -> onNoSocket(site, reply, nowNanos, outcomes);
       case UNANSWERED ->
           site.hold = Optional.of(new Site.Hold(nowNanos + UNANSWERED_NANOS, true, reply));
+      case LIMITED -> {
+        // The next connection waits in the queue of the limit.
+      }
       case GAVE_WAY -> onSilence(siteSource, reply, nowNanos);
       case TLS_FAILED -> onTlsFailed(site, reply, route, nowNanos, outcomes);
     }
@@ -99,15 +112,20 @@ final class SiteFailures {
         failure != ConnectionAttempt.Failure.NOWHERE && sites.usable(site, nowNanos);
     boolean triesOn =
         switch (failure) {
-          case NO_SOCKET, PROXY, TLS_FAILED, UNANSWERED, GAVE_WAY -> true;
+          case NO_SOCKET, PROXY, TLS_FAILED, UNANSWERED, LIMITED, GAVE_WAY -> true;
           case REFUSES_ALL_MAIL -> false;
           case UNREACHABLE -> otherSource && site.misses < SOURCES_TRIED_MAX;
           default -> otherSource;
         };
     if (site.connections() == 0 && !triesOn) {
       site.misses = 0;
-      endClaims(site, failure, reply, route, nowNanos, outcomes);
-      if (!otherSource && failure != ConnectionAttempt.Failure.NOWHERE) {
+      Optional<String> first = site.first().map(claim -> claim.claim().messageId());
+      List<ActiveClaim> tried =
+          concernsOneMessage && first.isPresent()
+              ? site.takeIf(claim -> claim.claim().messageId().equals(first.get()))
+              : site.drain();
+      endClaims(site, tried, failure, reply, route, nowNanos, outcomes);
+      if (!otherSource && !site.hasWaiting() && failure != ConnectionAttempt.Failure.NOWHERE) {
         claimLimiter.onAllSourcesPaused(site, nowNanos);
       }
     }
@@ -115,12 +133,13 @@ final class SiteFailures {
 
   private void endClaims(
       Site site,
+      List<ActiveClaim> tried,
       ConnectionAttempt.Failure failure,
       SmtpReply reply,
       AttemptRoute route,
       long nowNanos,
       PendingOutcomes outcomes) {
-    List<ActiveClaim> waiting = site.drain();
+    List<ActiveClaim> waiting = tried;
     if (site.refusedBy().isEmpty()
         && (failure == ConnectionAttempt.Failure.UNSUITED || NoAnswer.isReason(reply))) {
       waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
@@ -150,7 +169,7 @@ final class SiteFailures {
   private void onUnreachable(SiteSource siteSource, SmtpReply reply, String host, long nowNanos) {
     siteSource.site().misses++;
     if (siteSource.connections() == 0) {
-      siteSource.health().dead(reply, host, nowNanos);
+      sites.pause(siteSource, reply, host, nowNanos);
       siteSource.window().restart();
     } else {
       var _ = siteSource.window().failed(siteSource.connections(), nowNanos);
@@ -199,8 +218,8 @@ final class SiteFailures {
     }
   }
 
-  /** Pauses a site that had not answered when other sites needed its connection. */
-  void onSilence(SiteSource siteSource, SmtpReply reply, long nowNanos) {
+  /** Pauses a site that had not answered when this node gave up its connection. */
+  private void onSilence(SiteSource siteSource, SmtpReply reply, long nowNanos) {
     siteSource.health().onSilence();
     siteSource.site().hold = Optional.of(new Site.Hold(nowNanos + SILENCE_NANOS, true, reply));
   }
@@ -229,8 +248,28 @@ final class SiteFailures {
   }
 
   /**
+   * Lets the claims of a site that has failed wait for its next probe. Another node tries if no
+   * host has answered.
+   *
+   * @return time of the probe; empty if the sources are paused for another reason
+   */
+  Optional<Long> awaitProbe(Site site, long nowNanos, PendingOutcomes outcomes) {
+    Optional<SourceHealth.Pause> pause =
+        sites
+            .firstToResume(site, nowNanos)
+            .flatMap(siteSource -> siteSource.health().activePause(nowNanos))
+            .filter(
+                first -> first.cause() == SourceHealth.Cause.DEAD && site.refusedBy().isEmpty());
+    pause
+        .map(SourceHealth.Pause::reply)
+        .filter(NoAnswer::isReason)
+        .ifPresent(reply -> handovers.handOverWaiting(site, reply, nowNanos, outcomes));
+    return pause.map(SourceHealth.Pause::untilNanos);
+  }
+
+  /**
    * Defers the claims of a site whose sources are all paused, with the reason of the first pause.
-   * Another node tries if no host has answered.
+   * Another node tries if this one lacks the address family.
    */
   void deferPaused(Site site, long nowNanos, PendingOutcomes outcomes) {
     List<ActiveClaim> waiting = site.drain();
@@ -251,8 +290,7 @@ final class SiteFailures {
       deferBlocklisted(waiting, reply, route, outcomes);
     } else {
       SmtpReply reply = pause.get().reply();
-      if (site.refusedBy().isEmpty()
-          && (pause.get().cause() == SourceHealth.Cause.UNSUITED || NoAnswer.isReason(reply))) {
+      if (site.refusedBy().isEmpty()) {
         waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
       }
       defer(site, waiting, reply, route, outcomes);

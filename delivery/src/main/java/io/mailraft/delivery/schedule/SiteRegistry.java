@@ -21,6 +21,7 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Sites of one zone and what the zone's assignment defines for them: their throttles, their
@@ -261,15 +263,35 @@ final class SiteRegistry {
         binding(siteSource.site(), charge.host).stream()
             .filter(throttle -> !charge.delayed || !throttle.isOfHosts())
             .toList();
-    return SiteLimits.of(plan, binding, siteSource.site().name(), siteSource.source().text())
-        .caps();
+    return Stream.concat(
+            SiteLimits.of(plan, binding, siteSource.site().name(), siteSource.source().text())
+                .caps()
+                .stream(),
+            addressCap(siteSource, charge).stream())
+        .toList();
+  }
+
+  /** Returns the limit that all sites on the address of a connection share. */
+  Optional<SiteLimits.ConnectionCap> addressCap(SiteSource siteSource, ConnectionCharge charge) {
+    return charge
+        .address
+        .filter(_ -> SiteLimits.hasDefaultLimit(plan, binding(siteSource.site(), charge.host)))
+        .map(
+            address ->
+                SiteLimits.defaultLimit(
+                    plan, "[" + address.getHostAddress() + "]:" + plan.config().port()));
   }
 
   /**
    * Counts a connection attempt under the limits of the host to which it connects. Returns false,
    * and records the limit, if one of them is reached.
    */
-  boolean useHost(SiteSource siteSource, ConnectionCharge charge, String host, long nowNanos) {
+  boolean useHost(
+      SiteSource siteSource,
+      ConnectionCharge charge,
+      String host,
+      InetAddress address,
+      long nowNanos) {
     Site site = siteSource.site();
     if (!host.equals(site.expectedHost)) {
       List<Throttle> binding = binding(site, host);
@@ -279,9 +301,7 @@ final class SiteRegistry {
       }
       site.expectedHost = host;
     }
-    if (host.equals(charge.host) && !charge.delayed) {
-      return true;
-    }
+    charge.address = Optional.of(address);
     charge.host = host;
     charge.delayed = false;
     List<SiteLimits.ConnectionCap> caps = caps(siteSource, charge);
@@ -290,6 +310,7 @@ final class SiteRegistry {
         caps.stream().filter(cap -> !charge.caps().contains(cap)).toList();
     if (!missing.isEmpty()) {
       siteSource.full(limits.enter(missing, siteSource), nowNanos);
+      siteSource.awaitedAddress = siteSource.full.map(_ -> address);
       if (siteSource.full.isPresent()) {
         return false;
       }
@@ -456,6 +477,16 @@ final class SiteRegistry {
     return false;
   }
 
+  /** Pauses a source because its site does not work for it. */
+  void pause(SiteSource failed, SmtpReply reply, String host, long nowNanos) {
+    boolean isLast =
+        pool.sources().stream()
+            .map(source -> siteSource(failed.site(), source))
+            .noneMatch(other -> other != failed && other.usable(nowNanos));
+    failed.health().dead(reply, host, isLast, nowNanos);
+    keep(failed);
+  }
+
   /** Returns whether this node has no share of some connection limit, for all sources. */
   boolean hasNoConnectionShare(Site site) {
     for (Source source : pool.sources()) {
@@ -584,12 +615,17 @@ final class SiteRegistry {
   Optional<ConnectionCharge> acquire(SiteSource siteSource, long nowNanos) {
     ConnectionCharge charge =
         new ConnectionCharge(siteSource.siteLimits.caps(), siteSource.site().expectedHost);
+    charge.address = siteSource.awaitedAddress;
+    if (charge.address.isPresent()) {
+      charge.caps(caps(siteSource, charge));
+    }
     if (!charge.caps().isEmpty()) {
       siteSource.full(limits.enter(charge.caps(), siteSource), nowNanos);
       if (siteSource.full.isPresent()) {
         return Optional.empty();
       }
     }
+    siteSource.awaitedAddress = Optional.empty();
     siteSource.charges().add(charge);
     return Optional.of(charge);
   }
@@ -620,10 +656,8 @@ final class SiteRegistry {
       permitEntry.leave();
     }
     for (SiteSource siteSource : site.siteSources().values()) {
-      if (siteSource.full.isPresent()) {
-        limits.withdraw(siteSource);
-        siteSource.full = Optional.empty();
-      }
+      limits.withdraw(siteSource);
+      siteSource.full = Optional.empty();
     }
   }
 

@@ -9,6 +9,7 @@ import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
+import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -65,6 +66,9 @@ final class SiteSource implements ConnectionLimits.Claimant {
   Optional<String> full = Optional.empty();
 
   long fullNanos;
+
+  /** Address for whose limit the next connection waits. */
+  Optional<InetAddress> awaitedAddress = Optional.empty();
 
   SiteSource(Site site, Source source, SourceHealth health) {
     this.site = site;

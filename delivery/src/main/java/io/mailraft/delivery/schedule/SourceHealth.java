@@ -16,18 +16,21 @@ import java.util.stream.IntStream;
  * work for it, or has blocklisted it. Thread-safe.
  *
  * <pre>
- *   usable -dead-> paused for 1, 2, 4 .. 10 min -time over-> one connection tests the site
- *                    -dead-> paused for twice as long
+ *   usable -dead-> paused -time over-> one connection tests the site
+ *                    -dead-> paused; longer as the outage lasts
  *                    -works-> usable
  *   any    -blocklisted-> paused for the configured time -time over-> usable
  * </pre>
  */
 final class SourceHealth {
-  /**
-   * Slightly longer than {@link HostFailureCache} caches a failed host, because the test must
-   * connect.
-   */
-  static final Duration BACKOFF_MIN = Duration.ofSeconds(61);
+  /** Shortest pause of a source whose mail can use another one. */
+  static final Duration BACKOFF_MIN = Duration.ofMinutes(1);
+
+  /** Mail waits for the next probe of the last source, so these pauses are short. */
+  private static final Duration PROBE_INTERVAL_MIN = Duration.ofSeconds(1);
+
+  private static final Duration PROBE_INTERVAL_MAX = Duration.ofMinutes(1);
+  private static final int PROBES_PER_OUTAGE = 4;
 
   private static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
   private static final double JITTER = 0.1;
@@ -71,7 +74,6 @@ final class SourceHealth {
   private volatile Optional<Pause> lastPause = Optional.empty();
   private volatile Optional<Long> testedNanos = Optional.empty();
   private volatile String localAddress = "";
-  private Duration backoff = Duration.ZERO;
 
   /** Returns the current pause; empty if the source can be used. */
   Optional<Pause> activePause(long nowNanos) {
@@ -133,21 +135,30 @@ final class SourceHealth {
     return lastPause;
   }
 
-  /** Pauses the source because the site does not work for it. Does not extend a current pause. */
-  synchronized void dead(SmtpReply reply, String host, long nowNanos) {
+  /**
+   * Pauses the source because the site does not work for it. Does not extend a current pause.
+   *
+   * @param isLast whether the site has no other usable source
+   */
+  synchronized void dead(SmtpReply reply, String host, boolean isLast, long nowNanos) {
     onSilence();
     if (activePause(nowNanos).isPresent()) {
       return;
     }
-    backoff =
-        backoff.isZero()
-            ? BACKOFF_MIN
-            : backoff.multipliedBy(2).compareTo(BACKOFF_MAX) < 0
-                ? backoff.multipliedBy(2)
-                : BACKOFF_MAX;
-    long nanos =
-        (long) (backoff.toNanos() * (1 + JITTER * ThreadLocalRandom.current().nextDouble()));
-    lastPause = Optional.of(new Pause(Cause.DEAD, nowNanos + nanos, nowNanos, reply, host));
+    long since =
+        lastPause
+            .filter(pause -> pause.cause() == Cause.DEAD)
+            .map(Pause::sinceNanos)
+            .orElse(nowNanos);
+    long least =
+        isLast
+            ? Math.clamp(
+                (nowNanos - since) / PROBES_PER_OUTAGE,
+                PROBE_INTERVAL_MIN.toNanos(),
+                PROBE_INTERVAL_MAX.toNanos())
+            : Math.clamp(nowNanos - since, BACKOFF_MIN.toNanos(), BACKOFF_MAX.toNanos());
+    long nanos = (long) (least * (1 + JITTER * ThreadLocalRandom.current().nextDouble()));
+    lastPause = Optional.of(new Pause(Cause.DEAD, nowNanos + nanos, since, reply, host));
   }
 
   /** Pauses the source because the site has no address of its address family. */
@@ -197,7 +208,6 @@ final class SourceHealth {
   private synchronized void endPause() {
     if (lastPause.filter(pause -> pause.cause() != Cause.BLOCKLISTED).isPresent()) {
       lastPause = Optional.empty();
-      backoff = Duration.ZERO;
     }
   }
 }

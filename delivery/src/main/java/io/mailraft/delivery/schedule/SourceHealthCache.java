@@ -6,7 +6,6 @@ import com.github.benmanes.caffeine.cache.Expiry;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.value.SitePattern;
-import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.route.Source;
 import java.time.Duration;
 import java.util.List;
@@ -77,13 +76,9 @@ public final class SourceHealthCache {
     }
   }
 
-  /** Ends the pauses after attempts without an answer, because this node was their cause. */
-  public void endPausesWithoutAnswer() {
-    for (SourceHealth health : all.asMap().values()) {
-      if (health.last().filter(pause -> NoAnswer.isReason(pause.reply())).isPresent()) {
-        health.works();
-      }
-    }
+  /** Ends all pauses except those for blocklistings. */
+  public void endPauses() {
+    all.asMap().values().forEach(SourceHealth::works);
   }
 
   private static int heapBytes(Key key, SourceHealth health) {

@@ -1,6 +1,5 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.delivery.smtp.PendingHandshakeLimit;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,23 +19,21 @@ final class StalledConnections {
   /** Maximum number of connections that do not count, if the zone's limit is smaller. */
   private static final int UNCOUNTED_MAX = 256;
 
-  private final Map<PooledConnection, InetAddress> networks = new HashMap<>();
+  private final Map<PooledConnection, InetAddress> addresses = new HashMap<>();
 
   int count() {
-    return networks.size();
+    return addresses.size();
   }
 
   /** Adds a connection. Returns false if there are too many, or if it was added before. */
   boolean add(PooledConnection pooled, int zoneConnectionsMax) {
-    return networks.size() < Math.max(UNCOUNTED_MAX, zoneConnectionsMax)
-        && networks.putIfAbsent(
-                pooled, PendingHandshakeLimit.network(pooled.connection().remote().getAddress()))
-            == null;
+    return addresses.size() < Math.max(UNCOUNTED_MAX, zoneConnectionsMax)
+        && addresses.putIfAbsent(pooled, pooled.connection().remote().getAddress()) == null;
   }
 
   /** Removes a connection, because its host has answered or the connection is closed. */
   void remove(PooledConnection pooled) {
-    networks.remove(pooled);
+    addresses.remove(pooled);
   }
 
   /**
@@ -44,11 +41,11 @@ final class StalledConnections {
    * causes, such as a lost reply.
    */
   boolean areMany(int zoneConnectionsMax) {
-    return networks.size() > Math.max(1, zoneConnectionsMax / 8);
+    return addresses.size() > Math.max(1, zoneConnectionsMax / 8);
   }
 
-  /** Returns the networks to which no further connection may be opened. */
+  /** Returns the addresses to which no further connection may be opened. */
   Set<InetAddress> avoided(int zoneConnectionsMax) {
-    return areMany(zoneConnectionsMax) ? Set.copyOf(networks.values()) : Set.of();
+    return areMany(zoneConnectionsMax) ? Set.copyOf(addresses.values()) : Set.of();
   }
 }

@@ -33,6 +33,7 @@ import io.mailraft.delivery.status.SiteReport;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,9 +59,13 @@ import java.util.stream.Stream;
  */
 public final class Zone
     implements DeliveryMetrics.ZoneGauges, Site.Listener, ZoneConnections.Listener {
-  private static final int CLAIMS_PER_CONNECTION = 4;
+  private static final int AHEAD_PER_CONNECTION = 3;
+  private static final int AHEAD_MAX = 1500;
   private static final int CLAIMS_MIN = 64;
   private static final long RECLAIM_MILLIS = 50;
+
+  /** Longer than the time between two reviews of a site. */
+  private static final long FULL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** Duration after which a route lookup is slow. */
   private static final long SLOW_LOOKUP_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -109,6 +114,7 @@ public final class Zone
   @GuardedBy("lock")
   private int inherited;
 
+  private volatile long fullUntilNanos = System.nanoTime();
   private volatile ZoneAssignment assignment;
   private volatile SuspensionCheck suspensions = SuspensionCheck.NONE;
 
@@ -232,7 +238,10 @@ public final class Zone
   private int claimsWanted() {
     return connections.closedReason().isPresent()
         ? 0
-        : Math.max(CLAIMS_MIN, assignment.connections() * CLAIMS_PER_CONNECTION);
+        : Math.max(
+            CLAIMS_MIN,
+            assignment.connections()
+                + Math.min(AHEAD_MAX, assignment.connections() * AHEAD_PER_CONNECTION));
   }
 
   /**
@@ -258,6 +267,11 @@ public final class Zone
   /** Returns the failure of a proxy if no source is left on this node. Takes no lock. */
   public Optional<SmtpReply> proxyFailure() {
     return proxyFailure;
+  }
+
+  /** Returns whether mail has lately waited for a connection of the zone. Takes no lock. */
+  public boolean isFull() {
+    return System.nanoTime() - fullUntilNanos < 0;
   }
 
   /**
@@ -498,6 +512,20 @@ public final class Zone
     outcomes.report(resources.recorder());
   }
 
+  /** Lets all sites connect again at once. */
+  public void endHolds() {
+    synchronized (lock) {
+      long now = System.nanoTime();
+      for (Site site : sites.all()) {
+        site.hold = Optional.empty();
+        site.siteSources().values().forEach(siteSource -> siteSource.holdUntilNanos = now);
+        if (site.hasWaiting()) {
+          reviews.at(site, now);
+        }
+      }
+    }
+  }
+
   /** Returns claims that match and wait for a connection to the queue. */
   public void returnWaiting(Predicate<Claim> condition, SmtpReply reason) {
     PendingOutcomes outcomes = new PendingOutcomes();
@@ -554,10 +582,19 @@ public final class Zone
         site.hasWaiting()
             && (scheduler.full() || scheduler.untested().waiting().contains(site))
             && scheduler.wantsMore(site, nowNanos);
+    if ((zoneFull || site.busy() >= scheduler.connectionsMax())
+        && site.first()
+            .filter(claim -> nowNanos - claim.sinceNanos() >= DomainClaimLimiter.REVIEW_NANOS)
+            .isPresent()) {
+      fullUntilNanos = nowNanos + FULL_NANOS;
+    }
     connections.reviewSilence(site, zoneFull, nowNanos, outcomes);
+    // Otherwise the mail behind silent hosts would keep other mail from being claimed.
+    boolean staysInWindow =
+        zoneFull && (scheduler.full() || !scheduler.untested().isBlocked(nowNanos));
     DomainClaimLimiter.DomainDemand demand =
         new DomainClaimLimiter.DomainDemand(
-            sites.hasNoConnectionShare(site), !sites.usable(site, nowNanos), zoneFull);
+            sites.hasNoConnectionShare(site), !sites.usable(site, nowNanos), staysInWindow);
     List<ActiveClaim> surplus = new ArrayList<>(0);
     Optional<Long> next = claimLimiter.review(site, demand, nowNanos, surplus);
     outcomes.returned(surplus, DomainClaimLimiter.SURPLUS);
@@ -694,9 +731,21 @@ public final class Zone
   public ConnectionAttempt.Listener attemptListener(ZoneConnections.Opening opening) {
     return new ConnectionAttempt.Listener() {
       @Override
-      public boolean useHost(String host) {
+      public Optional<InetAddress> reservedAddress() {
+        return opening.reservedAddress();
+      }
+
+      @Override
+      public boolean lowerLimit() {
         synchronized (lock) {
-          return connections.useHost(opening, host, System.nanoTime());
+          return connections.lowerLimit(opening);
+        }
+      }
+
+      @Override
+      public boolean useHost(String host, InetAddress address) {
+        synchronized (lock) {
+          return connections.useHost(opening, host, address, System.nanoTime());
         }
       }
 
@@ -926,9 +975,9 @@ public final class Zone
     }
 
     @Override
-    public void onTimeout(SmtpReply reason, boolean answeredMail) {
+    public void onTimeout() {
       synchronized (lock) {
-        connections.onTimeout(pooled, reason, answeredMail, System.nanoTime());
+        connections.onTimeout(pooled, System.nanoTime());
       }
     }
 
@@ -1065,13 +1114,6 @@ public final class Zone
     @Override
     public void onEnd(boolean accepted, boolean exhausted) {
       proceed(pooled, accepted, exhausted);
-    }
-  }
-
-  @Override
-  public void onGiveWay(PooledConnection pooled, SmtpReply reason) {
-    synchronized (lock) {
-      connections.onGiveWay(pooled, reason, System.nanoTime());
     }
   }
 

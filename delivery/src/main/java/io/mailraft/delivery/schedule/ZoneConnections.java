@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.flow.Priority;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZoneConfig;
@@ -18,8 +19,6 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
-import io.mailraft.delivery.smtp.HostExchange;
-import io.mailraft.delivery.smtp.HostFailureCache;
 import io.mailraft.delivery.smtp.IdlePhase;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.delivery.smtp.SmtpConnection;
@@ -27,6 +26,7 @@ import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.delivery.smtp.TlsHistory;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,13 +50,13 @@ final class ZoneConnections {
   /** Longest time for which a claim waits for sends of an exhausted warm-up. */
   private static final long WARM_UP_WAIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  private static final long RELIEF_MILLIS = 250;
+  private static final long RELIEF_MILLIS = 1000;
 
-  /** Longest silence of a host before the final dot, while other sites wait. */
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+  /** Longest usual time for the greeting and TLS. */
+  private static final long QUICK_OPENING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** The same for the hosts above an eighth of the zone's connections. */
-  private static final Duration SHORT_SILENCE_MAX = Duration.ofSeconds(10);
+  /** Time after the final dot from which a connection is one of the {@link StalledConnections}. */
+  private static final Duration DOT_SILENCE_MAX = Duration.ofSeconds(10);
 
   /** Longest time for which recipients wait for another host after a host has refused them. */
   private static final long OTHER_HOST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -90,12 +90,6 @@ final class ZoneConnections {
     /** Calls {@link ZoneConnections#next}, and runs its result. */
     void proceed(PooledConnection pooled, boolean accepted, boolean exhausted);
 
-    /**
-     * Called when a connection is taken from a host that does not answer, because other sites need
-     * it.
-     */
-    void onGiveWay(PooledConnection pooled, SmtpReply reason);
-
     /** Returns whether an idle connection stays open although its time is over. */
     boolean keepsIdleConnection(PooledConnection pooled);
 
@@ -108,6 +102,7 @@ final class ZoneConnections {
     private final SiteSource siteSource;
     private final ConnectionCharge charge;
     private final boolean ahead;
+    private final Optional<InetAddress> reservedAddress;
     private final ConnectionProtection protection;
     private Optional<ConnectionAttempt> attempt = Optional.empty();
 
@@ -116,11 +111,16 @@ final class ZoneConnections {
       this.protection = protection;
       this.siteSource = siteSource;
       this.charge = charge;
+      this.reservedAddress = charge.address;
       this.ahead = siteSource.blocked();
     }
 
     SiteSource siteSource() {
       return siteSource;
+    }
+
+    Optional<InetAddress> reservedAddress() {
+      return reservedAddress;
     }
 
     /** Called once, when the attempt has ended. */
@@ -159,8 +159,7 @@ final class ZoneConnections {
     this.reviews = reviews;
     this.listener = listener;
     this.handovers = handovers;
-    this.failures =
-        new SiteFailures(zone, resources.metrics(), sites, scheduler, claimLimiter, handovers);
+    this.failures = new SiteFailures(zone, resources, sites, scheduler, claimLimiter, handovers);
     this.planner =
         new TransactionPlanner(
             sites,
@@ -232,7 +231,11 @@ final class ZoneConnections {
         claimLimiter.onNoConnectionShare(site, nowNanos);
         outcomes.returned(site.drain(), NO_SHARE);
       } else if (!sites.usable(site, nowNanos)) {
-        failures.deferPaused(site, nowNanos, outcomes);
+        failures
+            .awaitProbe(site, nowNanos, outcomes)
+            .ifPresentOrElse(
+                probeNanos -> reviews.at(site, probeNanos),
+                () -> failures.deferPaused(site, nowNanos, outcomes));
       } else {
         var _ = useIdle(site, nowNanos);
         scheduler.update(site);
@@ -318,7 +321,8 @@ final class ZoneConnections {
   private boolean hasWork(SiteSource siteSource, long nowNanos) {
     Site site = siteSource.site();
     if (!siteSource.usable(nowNanos)
-        || (siteSource.pinned().isEmpty() && site.shared().isEmpty())) {
+        || (siteSource.pinned().isEmpty() && site.shared().isEmpty())
+        || leavesMail(siteSource.idle().getLast(), nowNanos)) {
       return false;
     }
     Optional<SendPermitQueue.Entry> permits = sites.permitEntry(siteSource.idle().getLast());
@@ -329,6 +333,30 @@ final class ZoneConnections {
       site.awaitPermits(permits.get());
     }
     return false;
+  }
+
+  /**
+   * Returns whether the last messages are left to connections that will be open in a moment.
+   * Receivers distrust clients that connect and send nothing.
+   */
+  private boolean leavesMail(PooledConnection pooled, long nowNanos) {
+    Site site = pooled.site();
+    if (site.opening == 0
+        || pooled.transactions == 0
+        || site.route().fixed()
+        || !site.permitEntries().isEmpty()
+        || site.highestPriority() == Priority.HIGH) {
+      return false;
+    }
+    boolean leaves =
+        site.messages()
+            <= site.attempts()
+                .filter(step -> nowNanos - step.sinceNanos() < QUICK_OPENING_NANOS)
+                .count();
+    if (leaves) {
+      reviews.at(site, nowNanos + DomainClaimLimiter.REVIEW_NANOS);
+    }
+    return leaves;
   }
 
   /** Opens and closes connections as the scheduler decides. */
@@ -357,7 +385,8 @@ final class ZoneConnections {
   void relieve(long nowNanos) {
     reliefScheduled = false;
     if (!stopping) {
-      if (scheduler.relieve(nowNanos)) {
+      if (scheduler.isStarved(nowNanos)) {
+        forEachAttempt(ConnectionAttempt::endIfSilent);
         endStalled(nowNanos);
       }
       openMore();
@@ -366,22 +395,20 @@ final class ZoneConnections {
 
   /** Ends transactions with silent hosts, except after the final dot (I6). */
   private void endStalled(long nowNanos) {
-    int slow = 0;
+
     for (Map.Entry<PooledConnection, SmtpTransaction<ActiveClaim>> each : transactions.entrySet()) {
       PooledConnection pooled = each.getKey();
       SmtpTransaction<ActiveClaim> transaction = each.getValue();
       long silentNanos = transaction.silentNanos(nowNanos);
-      if (silentNanos < SHORT_SILENCE_MAX.toNanos() || pooled.site().route().fixed()) {
+      if (silentNanos < DOT_SILENCE_MAX.toNanos() || pooled.site().route().fixed()) {
         continue;
       }
       if (transaction.awaitsDotReply()) {
         scheduler.onStalled(pooled);
-        continue;
-      }
-      Duration silenceMax =
-          ++slow > Math.max(1, scheduler.connectionsMax() / 8) ? SHORT_SILENCE_MAX : SILENCE_MAX;
-      if (silentNanos >= silenceMax.toNanos()) {
-        pooled.connection().execute(() -> transaction.endIfSilent(silenceMax));
+      } else {
+        pooled
+            .connection()
+            .execute(() -> transaction.endIfSilent(ConnectionAttempt.HANDSHAKE_PATIENCE));
       }
     }
   }
@@ -505,9 +532,6 @@ final class ZoneConnections {
             listener.attemptListener(opening));
     opening.attempt = Optional.of(attempt);
     siteSource.attempts().add(attempt);
-    if (!site.route().fixed()) {
-      scheduler.untested().onWaiting(charge, attempt, System.nanoTime());
-    }
     attempt.start();
   }
 
@@ -520,8 +544,16 @@ final class ZoneConnections {
   }
 
   /** Returns whether the limits of a host have room for a connection that is being opened. */
-  boolean useHost(Opening opening, String host, long nowNanos) {
-    return sites.useHost(opening.siteSource, opening.charge, host, nowNanos);
+  boolean useHost(Opening opening, String host, InetAddress address, long nowNanos) {
+    return sites.useHost(opening.siteSource, opening.charge, host, address, nowNanos);
+  }
+
+  /** See {@link ConnectionAttempt.Listener#lowerLimit}. */
+  boolean lowerLimit(Opening opening) {
+    return sites
+        .addressCap(opening.siteSource, opening.charge)
+        .filter(resources.connectionLimits()::lower)
+        .isPresent();
   }
 
   /** Called when a connection attempt takes long to reach a host. */
@@ -533,7 +565,13 @@ final class ZoneConnections {
   PooledConnection onConnected(Opening opening, SmtpConnection connection) {
     opening.end();
     opening.siteSource.health().onOpened(connection.localAddress());
-    scheduler.connected(opening.siteSource, opening.charge, connection.encrypted());
+    scheduler.connected(opening.siteSource, connection.encrypted());
+    long now = System.nanoTime();
+    long pauseNanos = now - opening.attempt.orElseThrow().progress().sinceNanos();
+    if (pauseNanos > QUICK_OPENING_NANOS && opening.siteSource.connected == 1) {
+      // A further connection would come too late, unless the mail lasts as long as the pause.
+      opening.siteSource.holdUntilNanos = now + pauseNanos;
+    }
     handovers.onAnswer(opening.siteSource.site(), opening.charge.host, System.nanoTime());
     return new PooledConnection(
         connection, opening.siteSource, opening.charge, opening.ahead, opening.protection);
@@ -559,6 +597,9 @@ final class ZoneConnections {
       handovers.onAnswer(site, opening.charge.host, nowNanos);
     } else if (failure != ConnectionAttempt.Failure.UNANSWERED && site.connected == 0) {
       handovers.onFailure(site.name(), reply, nowNanos);
+    }
+    if (failure == ConnectionAttempt.Failure.LIMITED) {
+      handovers.endWaiting(site, nowNanos);
     }
     failures.onConnectFailed(opening.siteSource, failure, reply, host, nowNanos, outcomes);
     dispatch(site, nowNanos, outcomes);
@@ -608,7 +649,7 @@ final class ZoneConnections {
     if (hasAnswered) {
       handovers.onAnswer(siteSource.site(), pooled.charge().host, nowNanos);
     }
-    scheduler.untested().onAnswered(pooled.charge());
+
     scheduler.stalled().remove(pooled);
     if (pooled.transactions > 0) {
       if (!pooled.completed) {
@@ -624,7 +665,8 @@ final class ZoneConnections {
     Runnable next = () -> {};
     boolean closes = exhausted || closes(pooled, nowNanos);
     if (!closes) {
-      List<ActiveClaim> work = planner.load(pooled, nowNanos, outcomes);
+      List<ActiveClaim> work =
+          leavesMail(pooled, nowNanos) ? List.of() : planner.load(pooled, nowNanos, outcomes);
       if (!work.isEmpty()) {
         next = begin(pooled, work)::start;
       } else if (isWantedElsewhere(pooled)) {
@@ -698,45 +740,7 @@ final class ZoneConnections {
             work,
             reused);
     transactions.put(pooled, transaction);
-    if (!reused && !pooled.site().route().fixed()) {
-      scheduler
-          .untested()
-          .onWaiting(pooled.charge(), exchange(pooled, transaction), System.nanoTime());
-    }
     return transaction;
-  }
-
-  private HostExchange exchange(PooledConnection pooled, SmtpTransaction<?> transaction) {
-    SmtpConnection connection = pooled.connection();
-    SmtpReply reason =
-        SmtpReply.of(
-            451,
-            "4.4.2",
-            "Host "
-                + connection.route().host()
-                + " has not answered the envelope, and other mail waits for a connection");
-    return new HostExchange() {
-      @Override
-      public void giveWay() {
-        connection.execute(
-            () -> {
-              if (transaction.awaitsEnvelopeReply()) {
-                listener.onGiveWay(pooled, reason);
-                transaction.giveWay(reason);
-              }
-            });
-      }
-
-      @Override
-      public void timeOut() {
-        connection.execute(
-            () -> {
-              if (transaction.awaitsEnvelopeReply()) {
-                connection.lose(reason, true);
-              }
-            });
-      }
-    };
   }
 
   private void idle(PooledConnection pooled) {
@@ -793,15 +797,11 @@ final class ZoneConnections {
         resources
             .connectionContext()
             .failures()
-            .markForSite(
-                siteSource.source(),
-                pooled.connection().remote(),
-                siteSource.site().name(),
-                refusal.get());
+            .markSlow(siteSource.source(), pooled.connection().remote(), siteSource.site().name());
         pooled.hostRefuses = true;
       } else {
-        siteSource.health().dead(refusal.get(), pooled.connection().route().host(), nowNanos);
-        sites.keep(siteSource);
+        sites.pause(siteSource, refusal.get(), pooled.connection().route().host(), nowNanos);
+
         failures.closeUnusable(siteSource, nowNanos);
       }
     }
@@ -820,28 +820,15 @@ final class ZoneConnections {
     return siteSource.refusedSenders.size() == 1 && siteSource.site().preferOtherSender(sender);
   }
 
-  /**
-   * Called when the host did not answer a command in time. With PIPELINING, one recipient can delay
-   * even the reply to MAIL, so that alone does not show that the host has failed.
-   */
-  void onTimeout(PooledConnection pooled, SmtpReply reason, boolean answeredMail, long nowNanos) {
+  /** Called when the host did not answer a command in time. One recipient can be the cause. */
+  void onTimeout(PooledConnection pooled, long nowNanos) {
     SiteSource siteSource = pooled.siteSource();
-    Site site = siteSource.site();
-    HostFailureCache hosts = resources.connectionContext().failures();
-    if (answeredMail
-        || siteSource.health().isTested(nowNanos)
-        || site.domainClaims().size() > 1
-        || !site.hasWaiting()) {
-      hosts.markSlow(siteSource.source(), pooled.connection().remote(), site.name());
-    } else {
-      hosts.markForSite(siteSource.source(), pooled.connection().remote(), site.name(), reason);
-    }
+    resources
+        .connectionContext()
+        .failures()
+        .markSlow(siteSource.source(), pooled.connection().remote(), pooled.site().name());
     siteSource.health().onSilence();
     var _ = siteSource.window().failed(siteSource.connected - 1, nowNanos);
-  }
-
-  void onGiveWay(PooledConnection pooled, SmtpReply reason, long nowNanos) {
-    failures.onSilence(pooled.siteSource(), reason, nowNanos);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
@@ -65,7 +66,7 @@ final class ZoneStatusReader {
         site.binding().stream()
             .flatMapToInt(throttle -> throttle.connections().stream())
             .min()
-            .orElse(plan.config().connections());
+            .orElse(defaultConnections());
     return new SiteReport(
         plan.receivers().siteName(site.route().hostNames()),
         site.route().hostNames(),
@@ -76,13 +77,20 @@ final class ZoneStatusReader {
         sources);
   }
 
+  private int defaultConnections() {
+    int ofZone = plan.config().connections();
+    return plan.config().host().isPresent()
+        ? ofZone
+        : Math.min(ofZone, Throttle.RECEIVER_CONNECTIONS);
+  }
+
   /** Returns the state of a site that has left memory. */
   SiteReport report(List<String> hosts) {
     return new SiteReport(
         plan.receivers().siteName(hosts),
         hosts,
         0,
-        plan.config().connections(),
+        defaultConnections(),
         plan.config().throttle().map(Rate::toString),
         0,
         List.of());
@@ -124,7 +132,8 @@ final class ZoneStatusReader {
     for (SiteSource siteSource : site.siteSources().values()) {
       boolean counts =
           limit.isEmpty()
-              || siteSource.siteLimits.caps().stream()
+              || siteSource.charges().stream()
+                  .flatMap(charge -> charge.caps().stream())
                   .anyMatch(cap -> cap.counter().equals(limit.get()));
       if (counts && siteSource.connections() > 0) {
         users.add(

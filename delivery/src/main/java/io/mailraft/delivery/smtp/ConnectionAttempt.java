@@ -3,6 +3,7 @@ package io.mailraft.delivery.smtp;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.ReplyAction;
+import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.SecretReader;
@@ -28,6 +29,7 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
@@ -40,6 +42,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -60,11 +63,21 @@ import org.slf4j.LoggerFactory;
  * preference, in random order if the preference is equal, and all their addresses, until a host
  * accepts mail. Runs on one event loop.
  */
-public final class ConnectionAttempt implements HostExchange {
+public final class ConnectionAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionAttempt.class);
   private static final int ADDRESSES_MAX = 10;
   private static final int LOOKUP_MILLIS = 1000;
   private static final int DELAY_CHECK_MILLIS = 2000;
+
+  /** Time for the greeting and TLS that every host gets. Some hosts pause for up to 35 s. */
+  public static final Duration HANDSHAKE_PATIENCE = Duration.ofSeconds(40);
+
+  /**
+   * Time for TCP after which the other addresses go first. It allows for one lost SYN. Unlike in
+   * RFC 8305, attempts do not overlap, so no host gets an unused connection.
+   */
+  private static final int FALLBACK_MILLIS = 1200;
+
   private static final int WRITE_LOW_BYTES = 64 * 1024;
   private static final int WRITE_HIGH_BYTES = 192 * 1024;
 
@@ -90,7 +103,6 @@ public final class ConnectionAttempt implements HostExchange {
       TlsHistory tlsHistory,
       SecretReader secrets,
       ProxyClients proxies,
-      PendingHandshakeLimit unanswered,
       ReplyClassifier classifier,
       ConversationTracer tracer) {
 
@@ -105,7 +117,6 @@ public final class ConnectionAttempt implements HostExchange {
           new TlsHistory(),
           secrets,
           proxies,
-          new PendingHandshakeLimit(),
           classifier,
           tracer);
     }
@@ -115,7 +126,17 @@ public final class ConnectionAttempt implements HostExchange {
   public interface Listener {
 
     /** Counts the attempt under the limits of a host. Returns false if one of them is reached. */
-    boolean useHost(String host);
+    boolean useHost(String host, InetAddress address);
+
+    /** Returns the address for whose limit the attempt has waited, so that it is tried first. */
+    default Optional<InetAddress> reservedAddress() {
+      return Optional.empty();
+    }
+
+    /** Lowers the limit of the present address. Returns false if it has no other connection. */
+    default boolean lowerLimit() {
+      return false;
+    }
 
     /**
      * Called when the attempt still waits for DNS or TCP. It calls {@link #useHost} again before it
@@ -151,9 +172,11 @@ public final class ConnectionAttempt implements HostExchange {
     NOWHERE,
     /** No host could be reached, or none accepted mail. */
     UNREACHABLE,
-    /** The hosts have not answered other connections yet, or have reached a connection limit. */
+    /** The hosts are busy with other connections. */
     UNANSWERED,
-    /** No host had answered when other sites needed the connection. */
+    /** The hosts have reached a connection limit. */
+    LIMITED,
+    /** No host had answered when this node had to give up the connection. */
     GAVE_WAY,
     /** TLS has failed with a host that may be used in clear text, but not for this mail. */
     TLS_FAILED,
@@ -184,8 +207,7 @@ public final class ConnectionAttempt implements HostExchange {
    * Hosts that an attempt must not use.
    *
    * @param refused host that has refused the recipients before
-   * @param stalled networks whose hosts do not answer the final dot of other messages, see {@link
-   *     PendingHandshakeLimit#network}
+   * @param stalled addresses that do not answer the final dot of other messages
    */
   public record ExcludedHosts(Optional<RefusingHost> refused, Set<InetAddress> stalled) {
     public ExcludedHosts {
@@ -237,7 +259,7 @@ public final class ConnectionAttempt implements HostExchange {
 
   private int checkedPreference = -1;
   private int tried;
-  private boolean remembered;
+
   private boolean policyFailed;
   private boolean unsuited;
   private boolean unanswered;
@@ -273,8 +295,8 @@ public final class ConnectionAttempt implements HostExchange {
   /**
    * Creates an attempt, which begins with {@link #start}.
    *
-   * @param remember whether a failed host is cached as dead; false while other connections to the
-   *     site are open
+   * @param remember whether a failed host is tried last by later attempts; false while other
+   *     connections to the site are open
    * @param allowed checked before each connection is opened (I5)
    */
   public ConnectionAttempt(
@@ -329,19 +351,35 @@ public final class ConnectionAttempt implements HostExchange {
       delayed = true;
       listener.onDelayed();
     }
+    if (hasOtherAddress()) {
+      endIfSilent();
+    }
     scheduleDelayCheck();
   }
 
-  private boolean useHost(String name) {
-    delayed = false;
-    return listener.useHost(name);
+  private boolean hasOtherAddress() {
+    return !untried.isEmpty() || !hosts.isEmpty();
   }
 
-  /** Ends the attempt, because a less preferred host must not get the mail for this reason. */
+  private boolean useHost(String name, InetSocketAddress remote) {
+    delayed = false;
+    return listener.useHost(name, remote.getAddress());
+  }
+
+  /**
+   * Tries only other addresses of the same host, because a less preferred host must not get the
+   * mail for this reason.
+   */
   private void onLimitReached(InetSocketAddress remote, String name) {
+    if (!untried.isEmpty()) {
+      hosts.clear();
+      unanswered = true;
+      nextAddress();
+      return;
+    }
     String host = text(remote, name);
     connectFailed(
-        Failure.UNANSWERED,
+        Failure.LIMITED,
         new Reason(
             SmtpReply.of(451, "4.4.5", "The connection limit for " + host + " is reached"), host));
   }
@@ -496,7 +534,7 @@ public final class ConnectionAttempt implements HostExchange {
     listener.onFailed(failure, why.reply(), why.host());
   }
 
-  @Override
+  /** Ends the attempt without a result about the site. Returns at once. */
   public void giveWay() {
     loop.execute(
         () -> {
@@ -506,7 +544,7 @@ public final class ConnectionAttempt implements HostExchange {
             untried.clear();
             slowHosts.clear();
             tlsFailures.clear();
-            SmtpReply reply = silence("yet");
+            SmtpReply reply = silence();
             Reason why = new Reason(reply, progress.host());
             reason = Optional.of(why);
             if (channel.isPresent()) {
@@ -528,25 +566,33 @@ public final class ConnectionAttempt implements HostExchange {
         });
   }
 
-  @Override
+  /** Continues with the next address. Returns at once. */
   public void timeOut() {
     loop.execute(
         () -> {
           if (!over) {
-            interrupt(silence("for 30 s"));
+            interrupt(silence());
           }
         });
   }
 
-  private SmtpReply silence(String time) {
+  /** Continues with the next address if a host has exceeded {@link #HANDSHAKE_PATIENCE}. */
+  public void endIfSilent() {
+    Progress step = progress;
+    if (!site.fixed() && System.nanoTime() - step.sinceNanos() >= HANDSHAKE_PATIENCE.toNanos()) {
+      loop.execute(
+          () -> {
+            if (!over && step.equals(progress)) {
+              interrupt(silence());
+            }
+          });
+    }
+  }
+
+  private SmtpReply silence() {
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - progress.sinceNanos());
     return SmtpReply.of(
-        451,
-        "4.4.2",
-        "Host "
-            + progress.host()
-            + " has not answered "
-            + time
-            + ", and other mail waits for a connection");
+        451, "4.4.2", "Host " + progress.host() + " has not answered for " + seconds + " s");
   }
 
   /** Closes the connection that is being opened. The attempt continues with the next address. */
@@ -578,7 +624,7 @@ public final class ConnectionAttempt implements HostExchange {
     if (!tlsFailures.isEmpty()) {
       return Failure.TLS_FAILED;
     }
-    if (tried > 0 || remembered || policyFailed) {
+    if (tried > 0 || policyFailed) {
       return allPermanent ? Failure.REFUSES_ALL_MAIL : Failure.UNREACHABLE;
     }
     return unsuited ? Failure.UNSUITED : Failure.NOWHERE;
@@ -596,6 +642,7 @@ public final class ConnectionAttempt implements HostExchange {
         usable.addresses().stream()
             .filter(address -> excluded.refused().filter(host -> host.excludes(address)).isEmpty())
             .forEach(untried::add);
+        listener.reservedAddress().filter(untried::remove).ifPresent(untried::addFirst);
       }
       case HostAddressResolver.Result.Unusable unusable -> {
         unsuited |= unusable.unsuited();
@@ -623,16 +670,12 @@ public final class ConnectionAttempt implements HostExchange {
       return;
     }
     InetSocketAddress remote = new InetSocketAddress(address, site.port());
-    Optional<SmtpReply> cachedFailure = context.failures().of(source, remote, siteName);
+
     if (!triesSlowHosts && context.failures().isSlow(source, remote, siteName)) {
+      onFamilyTried(address);
       slowHosts.add(new SlowHost(address, hostName, policy, login));
       nextAddress();
-    } else if (cachedFailure.isPresent()) {
-      onFamilyTried(address);
-      remembered = true;
-      recordReason(cachedFailure.get(), false, text(remote, hostName));
-      nextAddress();
-    } else if (excluded.stalled().contains(PendingHandshakeLimit.network(address))) {
+    } else if (excluded.stalled().contains(address)) {
       unanswered = true;
       recordReason(
           SmtpReply.of(
@@ -645,6 +688,7 @@ public final class ConnectionAttempt implements HostExchange {
           text(remote, hostName));
       nextAddress();
     } else if (policy.use() != TlsPolicy.Use.NEVER
+        && !policy.isRequired()
         && context.tlsHistory().failure(remote, hostName, policy.check()).isPresent()) {
       onTlsFailure(
           remote, context.tlsHistory().failure(remote, hostName, policy.check()).orElseThrow());
@@ -693,28 +737,17 @@ public final class ConnectionAttempt implements HostExchange {
       listener.onLeaseLost(LEASE_LOST);
       return;
     }
-    if (!useHost(hostName)) {
+    if (!useHost(hostName, remote)) {
       onLimitReached(remote, hostName);
-      return;
-    }
-    Optional<PendingHandshakeLimit.Entry> entry =
-        site.fixed() ? Optional.empty() : context.unanswered().enter(remote.getAddress());
-    if (!site.fixed() && entry.isEmpty()) {
-      unanswered = true;
-      recordReason(
-          SmtpReply.of(
-              451,
-              "4.4.1",
-              "Host " + text(remote, hostName) + " has yet to answer other connections"),
-          false,
-          text(remote, hostName));
-      nextAddress();
       return;
     }
     progress = new Progress(text(remote, hostName), false, System.nanoTime());
     ReplyDecoder decoder = new ReplyDecoder();
+    boolean mayFallBack = hasOtherAddress() && proxy.isEmpty();
     long timeoutMillis =
-        Math.min(Integer.MAX_VALUE, settings.get(ReceiverKey.CONNECT_TIMEOUT).toMillis());
+        Math.min(
+            mayFallBack ? FALLBACK_MILLIS : Integer.MAX_VALUE,
+            settings.get(ReceiverKey.CONNECT_TIMEOUT).toMillis());
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
@@ -743,15 +776,18 @@ public final class ConnectionAttempt implements HostExchange {
     channel = Optional.of(connecting.channel());
     connecting.addListener(
         done -> {
-          if (done.isSuccess() && delayed && !useHost(name)) {
-            entry.ifPresent(counted -> counted.end(true));
+          if (done.isSuccess() && delayed && !useHost(name, remote)) {
+
             var _ = connecting.channel().close();
             onLimitReached(remote, name);
           } else if (done.isSuccess()) {
-            startHandshake(
-                connecting.channel(), decoder, remote, name, tlsFailure, entry, begunNanos);
+            startHandshake(connecting.channel(), decoder, remote, name, tlsFailure, begunNanos);
+          } else if (mayFallBack && !gaveWay && done.cause() instanceof ConnectTimeoutException) {
+            context.failures().markSlow(source, remote, siteName);
+            recordReason(refusal(remote, name, done.cause()), false, text(remote, name));
+            slowHosts.add(new SlowHost(remote.getAddress(), name, policy, login));
+            nextAddress();
           } else {
-            entry.ifPresent(counted -> counted.end(false));
             // If no channel was created, Netty calls this listener on another thread.
             loop.execute(() -> onTcpConnectFailed(remote, name, done.cause()));
           }
@@ -828,7 +864,6 @@ public final class ConnectionAttempt implements HostExchange {
       InetSocketAddress remote,
       String name,
       Optional<SmtpReply> tlsFailure,
-      Optional<PendingHandshakeLimit.Entry> entry,
       long begunNanos) {
     progress = new Progress(text(remote, name), true, System.nanoTime());
     SmtpConnection connection =
@@ -842,10 +877,10 @@ public final class ConnectionAttempt implements HostExchange {
             context.tracer());
     tlsFailure.ifPresent(connection::tlsFailure);
     this.connection = Optional.of(connection);
-    entry.ifPresent(counted -> channel.closeFuture().addListener(done -> counted.end(false)));
+
     // Hosts that were not looked up yet rarely lack IPv4.
     connection.alternatives(
-        alternative,
+        alternative && !triesSlowHosts,
         source.own()
             && (remote.getAddress() instanceof Inet4Address
                 ? hasIpv6
@@ -858,7 +893,7 @@ public final class ConnectionAttempt implements HostExchange {
           @Override
           public void ready() {
             over = true;
-            entry.ifPresent(counted -> counted.end(true));
+
             context.failures().clear(source, remote);
             if (connection.encrypted()) {
               context.tlsHistory().onSuccess(remote, name, connection.tlsPolicy().check());
@@ -871,11 +906,19 @@ public final class ConnectionAttempt implements HostExchange {
 
           @Override
           public void refused(SmtpReply reply) {
+            if (connection.classify(reply).category() == ReplyCategory.RATE_LIMITED
+                && listener.lowerLimit()) {
+              listener.onRefused(reply, text(remote, name), false);
+              onceClosed(
+                  channel,
+                  () -> connectFailed(Failure.UNANSWERED, new Reason(reply, text(remote, name))));
+              return;
+            }
             RefusingHost family = RefusingHost.withFamily(remote.getAddress());
             boolean hasOtherFamily =
                 untried.stream().anyMatch(address -> !family.excludes(address));
             listener.onRefused(reply, text(remote, name), hasOtherFamily);
-            entry.ifPresent(counted -> counted.end(true));
+
             if (connection.classify(reply).action() != ReplyAction.PAUSE_SOURCE) {
               unusable(reply);
             } else if (hasOtherFamily) {
@@ -890,7 +933,7 @@ public final class ConnectionAttempt implements HostExchange {
           @Override
           public void refusesAllMail(SmtpReply reply) {
             listener.onRefused(reply, text(remote, name), false);
-            entry.ifPresent(counted -> counted.end(true));
+
             // The reply is not cached: it bounces mail, so each attempt must check the host again.
             recordReason(reply, true, text(remote, name));
             onceClosed(channel, ConnectionAttempt.this::nextAddress);
@@ -997,7 +1040,7 @@ public final class ConnectionAttempt implements HostExchange {
       return;
     }
     if (remember) {
-      context.failures().mark(source, remote, reply);
+      context.failures().mark(source, remote);
     }
     recordReason(reply, false, text(remote, hostName));
   }

@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.SequencedSet;
 
 /**
- * Limit of the heap for the content that transactions read ahead (I9, I13). Large messages wait for
- * memory in the order of their arrival, and small ones never wait. Thread-safe.
+ * Limit of the heap for the content that transactions read ahead (I9, I13). Messages wait for
+ * memory in the order of their arrival. Small ones have memory of their own, so that they never
+ * wait for large ones. Thread-safe.
  */
 final class ContentMemory {
-  /** Size up to which a message needs no more memory than the buffers of its connection. */
-  private static final int FREE_BYTES = 64 << 10;
+  /** Size up to which the buffers of a connection take a message at once. */
+  private static final int SMALL_BYTES = 64 << 10;
 
   /** The stored chunk, its part after the header section, and the assembled chunk. */
   private static final int COPIES = 3;
@@ -24,17 +25,30 @@ final class ContentMemory {
   /** Minimum on a small heap, so that large messages still use many connections. */
   private static final long BYTES_MIN = 24L << 20;
 
-  /** The limit of this process. */
-  static final ContentMemory SHARED =
-      new ContentMemory(Math.max(BYTES_MIN, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR));
+  private static final long LARGE_BYTES =
+      Math.max(BYTES_MIN, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+  private static final ContentMemory LARGE = new ContentMemory(LARGE_BYTES);
+  private static final ContentMemory SMALL = new ContentMemory(LARGE_BYTES / 2);
 
   /** The connections of the node limit the size. */
   private final SequencedSet<Reservation> waiting = new LinkedHashSet<>();
 
+  private final long totalBytes;
   private long freeBytes;
 
   ContentMemory(long bytes) {
-    this.freeBytes = Math.max(bytes, TRANSACTION_BYTES_MAX);
+    this.totalBytes = Math.max(bytes, TRANSACTION_BYTES_MAX);
+    this.freeBytes = totalBytes;
+  }
+
+  /** Returns the memory of this process for messages of a size. */
+  static ContentMemory of(long messageBytes) {
+    return messageBytes <= SMALL_BYTES ? SMALL : LARGE;
+  }
+
+  /** Returns whether content may be read before its host asks for it, which can take minutes. */
+  synchronized boolean isPlentiful() {
+    return freeBytes > totalBytes / 2;
   }
 
   /**
@@ -43,10 +57,6 @@ final class ContentMemory {
    * @param onReserved called as soon as the memory is reserved, on any thread; must not block
    */
   Reservation reserve(long messageBytes, Runnable onReserved) {
-    if (messageBytes <= FREE_BYTES) {
-      onReserved.run();
-      return new Reservation(0, onReserved);
-    }
     Reservation reservation =
         new Reservation(Math.min(COPIES * messageBytes, TRANSACTION_BYTES_MAX), onReserved);
     synchronized (this) {
@@ -82,9 +92,7 @@ final class ContentMemory {
 
     /** Releases the memory, or ends the wait. Further calls have no effect. */
     void release() {
-      if (bytes == 0) {
-        return;
-      }
+
       synchronized (ContentMemory.this) {
         waiting.remove(this);
         freeBytes += isHeld ? bytes : 0;

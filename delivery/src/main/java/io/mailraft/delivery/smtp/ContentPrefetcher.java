@@ -81,17 +81,30 @@ final class ContentPrefetcher {
     this.onReady = onReady;
   }
 
-  /** Starts reading as soon as there is memory for it. {@link #cancel} releases the memory. */
+  /** Starts reading now if there is much memory, or else at the first {@link #poll}. */
   void start() {
+    if (ContentMemory.of(claim.message().bodyBytes()).isPlentiful()) {
+      reserve();
+    }
+  }
+
+  /** Reads as soon as there is memory. {@link #cancel} releases it. */
+  private void reserve() {
+    long bytes = claim.message().bodyBytes();
     memory =
         Optional.of(
-            ContentMemory.SHARED.reserve(
-                claim.message().bodyBytes(),
-                () -> Thread.ofVirtual().name("content-" + claim.messageId()).start(this::run)));
+            ContentMemory.of(bytes)
+                .reserve(
+                    bytes,
+                    () ->
+                        Thread.ofVirtual().name("content-" + claim.messageId()).start(this::run)));
   }
 
   /** Returns the next piece. Called on the event loop. */
   Piece poll() {
+    if (memory.isEmpty()) {
+      reserve();
+    }
     lock.lock();
     try {
       Piece piece = pieces.poll();

@@ -154,12 +154,8 @@ public final class SmtpTransaction<R extends Recipient>
      */
     void onMailAnswered(String sender, Optional<SmtpReply> refusal);
 
-    /**
-     * Called when the host did not answer a command in time.
-     *
-     * @param answeredMail whether the host has answered anything in this transaction
-     */
-    void onTimeout(SmtpReply reason, boolean answeredMail);
+    /** Called when the host did not answer in time. */
+    void onTimeout();
 
     /** Called when the host has accepted the message for these recipients. */
     void onDelivered(List<R> recipients, SmtpReply reply);
@@ -912,11 +908,6 @@ public final class SmtpTransaction<R extends Recipient>
     connection.lose(reason, false);
   }
 
-  /** Returns whether a reply to MAIL, RCPT or DATA is pending. */
-  public boolean awaitsEnvelopeReply() {
-    return state == State.ENVELOPE;
-  }
-
   /**
    * Returns whether the host has answered nothing on a reused connection, which may have been
    * broken before, and whether all recipients match.
@@ -1009,7 +1000,7 @@ public final class SmtpTransaction<R extends Recipient>
       return;
     }
     if (silent) {
-      listener.onTimeout(reason, repliesRead > 0);
+      listener.onTimeout();
     }
     if (was == State.DOT) {
       deferInDoubt(remaining, reason.text());

@@ -70,6 +70,11 @@ public final class TlsHistory {
     failures.invalidate(new Attempted(host, name, check));
   }
 
+  /** Forgets failures, but not which hosts support TLS. */
+  public void forgetFailures() {
+    failures.invalidateAll();
+  }
+
   /** Returns the implementation of TLS that is tried first with a host. */
   TlsContexts.Implementation implementation(InetSocketAddress host) {
     return needingJdk.getIfPresent(host) == null

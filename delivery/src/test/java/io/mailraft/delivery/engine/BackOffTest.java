@@ -13,7 +13,9 @@ import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.SmtpSink.Received;
-import java.time.Instant;
+import io.mailraft.testkit.cluster.Await;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -33,28 +35,54 @@ class BackOffTest {
     return SmtpSink.start(SmtpSink.Options.of(received::add).withScript(script));
   }
 
+  /** Waits for a pause of the only site. */
+  private static SiteStatus.BackingOff awaitPause(Rig rig) throws Exception {
+    List<SiteStatus.BackingOff> pauses = new ArrayList<>();
+    Await.until(
+        Rig.TIMEOUT,
+        "pause of the site",
+        () ->
+            rig.engine.sites("default").stream()
+                .anyMatch(
+                    site ->
+                        site.phase() instanceof SiteStatus.BackingOff pause && pauses.add(pause)));
+    return pauses.getFirst();
+  }
+
+  /** Ends the deliveries, and returns those that were deferred. */
+  private static List<Outcome.Deferred> stop(Rig rig, int offered) throws Exception {
+    rig.engine.stop(Rig.TIMEOUT).join();
+    return rig.await(offered).stream()
+        .filter(outcome -> !(outcome instanceof Outcome.Returned))
+        .map(Outcome.Deferred.class::cast)
+        .toList();
+  }
+
   @Test
-  void a_dead_site_is_not_hammered_and_says_until_when() throws Exception {
-    int port;
-    try (SmtpSink sink = sink(SinkScript.OBEDIENT)) {
-      port = sink.port();
-    }
-    try (Rig rig = Rig.to(port).connections(8).start()) {
-      for (int i = 0; i < 50; i++) {
+  void each_deferral_at_a_dead_site_has_a_connection_and_they_are_spaced() throws Exception {
+    try (SmtpSink sink =
+            sink(SinkScript.at(SessionStage.CONNECT, SinkAction.replyThenClose("421 4.3.2 Down")));
+        Rig rig = Rig.to(sink.port()).connections(8).start()) {
+      long start = System.nanoTime();
+      for (int i = 1; i <= 3; i++) {
         assertThat(rig.deliverOne()).isInstanceOf(Outcome.Deferred.class);
+        assertThat(sink.connections()).isEqualTo(i);
       }
-      // The site is removed when no claims wait, but the health of its sources is cached.
-      rig.engine.offer(rig.message("a@to.example"));
-      assertThat(rig.await(1).getFirst().reply()).startsWith("451 4.4.1 ");
-      assertThat(rig.engine.sites("default"))
-          .singleElement()
-          .satisfies(
-              state -> {
-                SiteStatus.BackingOff off = (SiteStatus.BackingOff) state.phase();
-                assertThat(off.reply()).startsWith("451 4.4.1 ");
-                assertThat(off.until())
-                    .isBetween(Instant.now().plusSeconds(40), Instant.now().plusSeconds(80));
-              });
+      assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(2));
+    }
+  }
+
+  @Test
+  void one_failed_connection_defers_one_message() throws Exception {
+    SinkScript script =
+        point ->
+            point.connection() == 1
+                ? SinkAction.replyThenClose("421 4.3.2 Restarting")
+                : SinkAction.PROCEED;
+    try (SmtpSink sink = sink(script);
+        Rig rig = Rig.to(sink.port()).start()) {
+      offer(rig, "a@from.example", 11);
+      assertThat(rig.await(11)).filteredOn(Outcome.Delivered.class::isInstance).hasSize(10);
     }
   }
 
@@ -101,8 +129,9 @@ class BackOffTest {
       for (int i = 0; i < 60; i++) {
         rig.engine.offer(rig.message("a@to.example"));
       }
-      assertThat(rig.await(60))
-          .allMatch(Outcome.Deferred.class::isInstance)
+      assertThat(awaitPause(rig).reply()).isEqualTo("450 4.7.1 Slow down");
+      assertThat(stop(rig, 60))
+          .hasSize(mails.get())
           .allMatch(outcome -> outcome.reply().equals("450 4.7.1 Slow down"));
       assertThat(mails.get()).isBetween(3, 12);
     }
@@ -118,10 +147,10 @@ class BackOffTest {
       for (int i = 0; i < 60; i++) {
         rig.engine.offer(rig.message("a@to.example"));
       }
-      assertThat(rig.await(60))
+      Await.until(Rig.TIMEOUT, "deferrals", () -> rig.outcomes.size() > 3);
+      assertThat(stop(rig, 60))
           .allSatisfy(
-              outcome -> {
-                Outcome.Deferred deferred = (Outcome.Deferred) outcome;
+              deferred -> {
                 assertThat(deferred.source()).isEqualTo(pool ? A : "127.0.0.1");
                 assertThat(deferred.host()).contains("[127.0.0.1]");
               });
@@ -161,6 +190,8 @@ class BackOffTest {
       offer(rig, "bad@from.example", 50);
       offer(rig, "good@from.example", 5);
       offered.countDown();
+      Await.until(Rig.TIMEOUT, "mail of the other sender", () -> sink.messages() == 5);
+      rig.engine.stop(Rig.TIMEOUT).join();
       List<Outcome> outcomes = rig.await(55);
       assertThat(outcomes)
           .filteredOn(outcome -> outcome.claim().message().sender().startsWith("good@"))
@@ -187,7 +218,8 @@ class BackOffTest {
       for (int i = 0; i < 30; i++) {
         offer(rig, "s" + i + "@from.example", 1);
       }
-      assertThat(rig.await(30)).allMatch(Outcome.Deferred.class::isInstance);
+      assertThat(awaitPause(rig).reply()).isEqualTo("450 4.3.2 Busy");
+      assertThat(stop(rig, 30)).hasSize(mails.get());
       assertThat(mails.get()).isBetween(3, 8);
     }
   }

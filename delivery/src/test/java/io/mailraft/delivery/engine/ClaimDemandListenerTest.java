@@ -178,7 +178,7 @@ class ClaimDemandListenerTest {
   }
 
   @Test
-  void a_dead_sites_mail_is_deferred_some_at_a_time_while_others_flow() throws Exception {
+  void a_dead_sites_mail_waits_while_others_flow_and_follows_when_it_returns() throws Exception {
     int port;
     try (SmtpSink sink = sink("127.0.0.21", 0, SinkScript.OBEDIENT)) {
       port = sink.port();
@@ -193,11 +193,12 @@ class ClaimDemandListenerTest {
         feeder.queue(rig.message("a@dead.example"));
         feeder.queue(rig.message("a@d0.example"));
       }
-      feeder.awaitEnds(600);
-      assertThat(feeder.ends("dead.example"))
-          .hasSize(300)
-          .allMatch(Outcome.Deferred.class::isInstance);
+      feeder.await("the other mail", () -> feeder.ends("d0.example").size() == 300);
       assertThat(good.messages()).isEqualTo(300);
+      try (SmtpSink returned = sink("127.0.0.29", port, SinkScript.OBEDIENT)) {
+        feeder.awaitEnds(600);
+        assertThat(returned.messages()).isPositive();
+      }
       feeder.await(
           "no limit", () -> feeder.recordedDemand().limit("default", "dead.example").isEmpty());
     }

@@ -127,13 +127,15 @@ class RouteTest {
     try (FakeDnsServer dns = FakeDnsServer.start();
         Rig rig = Rig.byMx(1, dns.port()).start()) {
       dns.nullMx("null.example").mx("bare.example", 10, "nowhere.example");
-      dns.cname("only.example", "text.example").mx("self.example", 5, "mx.example");
+      dns.cname("only.example", "text.example");
+      // The name of this node in EHLO says nothing about a loop.
+      dns.mx("self.example", 5, "mx.example").address("mx.example", "127.0.0.11");
       dns.mx("text.example", 1, "x.example").forget("text.example");
       dns.servfail("ill.example");
       assertEnd(rig, "null.example", Outcome.Bounced.class, "556 5.1.10 ");
       assertEnd(rig, "missing.example", Outcome.Bounced.class, "550 5.1.2 ");
       assertEnd(rig, "bare.example", Outcome.Bounced.class, "550 5.4.4 ");
-      assertEnd(rig, "self.example", Outcome.Bounced.class, "554 5.4.6 ");
+      assertEnd(rig, "self.example", Outcome.Deferred.class, "451 4.4.1 ");
       assertEnd(rig, "ill.example", Outcome.Deferred.class, "451 4.4.3 ");
       assertEnd(rig, "[nonsense]", Outcome.Bounced.class, "550 5.1.2 ");
     }
@@ -174,7 +176,7 @@ class RouteTest {
   }
 
   @Test
-  void a_refused_connection_defers_and_is_remembered() throws Exception {
+  void a_refused_connection_defers_only_its_own_mail() throws Exception {
     int port;
     try (SmtpSink sink = sink("127.0.0.1", 0, SinkScript.OBEDIENT)) {
       port = sink.port();
@@ -184,8 +186,8 @@ class RouteTest {
       assertThat(first).isInstanceOf(Outcome.Deferred.class);
       assertThat(first.reply()).startsWith("451 4.4.1 ").endsWith(": Connection refused");
       try (SmtpSink sink = sink("127.0.0.1", port, SinkScript.OBEDIENT)) {
-        assertThat(rig.deliverOne().reply()).isEqualTo(first.reply());
-        assertThat(sink.connections()).isZero();
+        assertThat(rig.deliverOne()).isInstanceOf(Outcome.Delivered.class);
+        assertThat(sink.connections()).isOne();
       }
     }
   }
@@ -215,7 +217,7 @@ class RouteTest {
       assertThat(late)
           .filteredOn(outcome -> !attempted.contains(outcome))
           .allMatch(Outcome.Returned.class::isInstance);
-      assertThat(bad.connections()).isEqualTo(1);
+      assertThat(bad.connections()).isEqualTo(attempted.size()).isLessThan(count / 3);
     }
   }
 

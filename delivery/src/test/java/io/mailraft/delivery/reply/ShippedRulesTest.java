@@ -235,6 +235,8 @@ class ShippedRulesTest {
           """
           451 4.4.1 No connection to mx.example.com [192.0.2.1]:25: Connection refused | TEMPORARY_SYSTEM
           451 4.4.3 DNS lookup failed for example.com: timeout                         | ROUTING_DNS
+          554 5.2.0 STOREDRV.Submission.Exception:SubmissionQuotaExceededException     | RATE_LIMITED
+          550 5.4.5 Daily SMTP relay limit exceeded, see our policy on spam            | RATE_LIMITED
           451 4.4.7 No attempt was possible within 2d (expireAfter): throttled         | TEMPORARY_SYSTEM
           451 4.7.5 No TLS with mx.example.com [192.0.2.1]: handshake failed           | TLS_REQUIRED
           554 5.4.6 Mail loop: host mx.example.com leads back to this cluster          | ROUTING_DNS

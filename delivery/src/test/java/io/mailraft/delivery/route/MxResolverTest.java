@@ -41,7 +41,6 @@ class MxResolverTest {
       MxResolver mxResolver =
           new MxResolver(
               dns,
-              "mx.example",
               domain -> CompletableFuture.completedFuture(Optional.empty()),
               new DomainCertificates());
       ZoneConfig zone = new ZoneConfig("default", 1, Optional.empty(), 25);
@@ -63,7 +62,6 @@ class MxResolverTest {
     MxResolver mxResolver =
         new MxResolver(
             new DnsResolver(config, ended),
-            "mx.example",
             domain -> CompletableFuture.completedFuture(Optional.empty()),
             new DomainCertificates());
     Route route =
@@ -83,7 +81,7 @@ class MxResolverTest {
           .isInstanceOf(DnsResolver.Answer.NoName.class);
       CompletableFuture<Optional<StsPolicy>> policy = new CompletableFuture<>();
       CompletableFuture<Route> route =
-          new MxResolver(dns, "mx.example", _ -> policy, new DomainCertificates())
+          new MxResolver(dns, _ -> policy, new DomainCertificates())
               .find(new ZoneConfig("default", 1, Optional.empty(), 25), "no.example", true);
       assertThat(route).as("only the window of the zone limits such lookups").isNotDone();
       policy.complete(Optional.empty());

@@ -10,32 +10,33 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SourceHealthTest {
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
 
-  @Test
-  void a_dead_source_is_paused_longer_each_time_until_it_works() {
+  @ParameterizedTest
+  @CsvSource({"true, 1, 60", "false, 60, 600"})
+  void a_dead_source_is_paused_longer_as_the_outage_lasts(
+      boolean isLast, double first, double longest) {
     SourceHealth health = new SourceHealth();
     SmtpReply reply = SmtpReply.of(451, "4.4.1", "No");
     long now = 0;
-    List<Double> minutes = new ArrayList<>();
-    for (int i = 0; i < 6; i++) {
-      health.dead(reply, "mx.example", now);
-      health.dead(reply, "mx.example", now + 1);
-      SourceHealth.Pause off = health.activePause(now).orElseThrow();
-      assertThat(off.cause()).isEqualTo(SourceHealth.Cause.DEAD);
-      minutes.add((double) (off.untilNanos() - now) / MINUTE);
-      now = off.untilNanos();
-      assertThat(health.activePause(now)).isEmpty();
+    List<Double> seconds = new ArrayList<>();
+    while (now < 60 * MINUTE) {
+      health.dead(reply, "mx.example", isLast, now);
+      long end = health.activePause(now).orElseThrow().untilNanos();
+      health.dead(reply, "mx.example", isLast, end - 1);
+      assertThat(health.activePause(end)).isEmpty();
+      seconds.add((end - now) / 1e9);
+      now = end;
     }
-    assertThat(minutes.get(0)).isBetween(1.0, 1.2);
-    assertThat(minutes.get(1)).isBetween(2.0, 2.3);
-    assertThat(minutes.get(2)).isBetween(4.0, 4.6);
-    assertThat(minutes.get(5)).isBetween(10.0, 11.1);
+    assertThat(seconds.getFirst()).isBetween(first, 1.1 * first);
+    assertThat(seconds.getLast()).isBetween(longest, 1.1 * longest);
     health.works();
-    health.dead(reply, "mx.example", now);
-    assertThat(health.activePause(now).orElseThrow().untilNanos() - now).isLessThan(2 * MINUTE);
+    health.dead(reply, "mx.example", isLast, now);
+    assertThat(health.activePause(now + (long) (1.2e9 * first))).isEmpty();
   }
 
   @Test

@@ -82,7 +82,8 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               dsn(delivery),
               incidents(delivery),
               flow,
-              queue.weight(flow.sender().account())));
+              queue.weight(flow.sender().account()),
+              Duration.ofMillis(delivery.uncountedMillis())));
     }
     return claims;
   }
@@ -255,6 +256,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               .setSource(source)
               .setHost(host)
               .setNextZone(nextZone.orElse(""))
+              .setUncountedMillis(claim.uncounted().toMillis())
               .setDelayMillis(delay.toMillis());
       case Outcome.Bounced(
               Claim _,

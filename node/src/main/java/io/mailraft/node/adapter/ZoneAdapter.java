@@ -13,6 +13,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.ZoneAssignment;
+import io.mailraft.delivery.engine.ConnectionBudget;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.feedback.log.DeliveryLog;
 import io.mailraft.mail.smtp.SmtpReply;
@@ -45,9 +46,12 @@ public final class ZoneAdapter implements Queue.Host {
   private final Consumer<NodeAssignment> onApplied;
   private final DeliveryDiagnostics diagnostics;
   private final NodeAnswers answers;
+  private final ConnectionBudget budget = ConnectionBudget.ofProcess();
 
   /** Used by the thread of the assignments. */
   private SuspendedTargets suspendedTargets = SuspendedTargets.NONE;
+
+  private long version;
 
   /**
    * @param self name of this node
@@ -83,12 +87,18 @@ public final class ZoneAdapter implements Queue.Host {
     Map<String, ZoneAssignment> zones = new HashMap<>();
     assignment.settings().zones().forEach((name, zone) -> zones.put(name, plan(assignment, zone)));
     delivery.excludeSources(assignment.assignments().excludedAddresses());
+    boolean hasChanged =
+        assignment.version() != version || assignment.targets() != suspendedTargets;
+    version = assignment.version();
     if (assignment.targets() != suspendedTargets) {
       suspendedTargets = assignment.targets();
       delivery.suspend(new SuspensionAdapter(suspendedTargets, queue.suspensions()));
     }
     delivery.follow(RefusalAdapter.actions(assignment, self));
     delivery.zones(zones);
+    if (hasChanged) {
+      delivery.forgetFailures();
+    }
     onApplied.accept(assignment);
   }
 
@@ -96,7 +106,7 @@ public final class ZoneAdapter implements Queue.Host {
     Optional<Assignments.Share> share = assignment.assignments().share(zone.name(), self);
     return new ZoneAssignment(
         zone,
-        assignment.connections().getOrDefault(zone.name(), 0),
+        connections(assignment, zone),
         share.map(Assignments.Share::sources).orElse(List.of()),
         sourcesOfOthers(
             assignment, zone.name(), share.map(Assignments.Share::sources).orElse(List.of())),
@@ -108,6 +118,21 @@ public final class ZoneAdapter implements Queue.Host {
                 RefusalAdapter.actions(assignment, self)),
         assignment.part()::applyAsInt,
         assignment.settings().blocklistPause());
+  }
+
+  /** In a zone without a limit, the shares express only the weights of the nodes. */
+  private int connections(NodeAssignment assignment, ZoneConfig zone) {
+    int share = assignment.connections().getOrDefault(zone.name(), 0);
+    if (!zone.isUnlimited() || share == 0) {
+      return share;
+    }
+    int largest =
+        assignment.assignments().zones().getOrDefault(zone.name(), List.of()).stream()
+            .mapToInt(Assignments.Share::connections)
+            .reduce(share, Math::max);
+    long zones =
+        assignment.settings().zones().values().stream().filter(ZoneConfig::isUnlimited).count();
+    return budget.ofZone((int) zones, (double) share / largest);
   }
 
   /** Returns the sources of a zone's pool that other nodes own and this node does not. */

@@ -249,7 +249,7 @@ class NotificationsTest {
     MimeMessage message = parse(notification("human@example.com"));
     assertThat(message.getSubject()).isEqualTo("Not delivered yet: a long subject");
     MultipartReport report = (MultipartReport) message.getContent();
-    assertThat(text(report)).contains("You do not need to do anything", "for 2 days");
+    assertThat(text(report)).contains("You do not need to do anything", "for 5 days");
     assertThat(((DeliveryStatus) report.getReport()).getRecipientDSN(0).getHeader("Action", null))
         .isEqualTo("delayed");
     assertThat(notifications("never@example.com")).isEmpty();

@@ -238,7 +238,9 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           : "UNSERVED: suspended source " + String.join(", ", zone.getSuspendedSourcesList());
     }
     return zone.getServersList().stream()
-        .map(server -> server.getNode() + ":" + server.getConnections())
+        .map(
+            server ->
+                server.getNode() + (server.getUnlimited() ? "" : ":" + server.getConnections()))
         .collect(Collectors.joining(" "));
   }
 }

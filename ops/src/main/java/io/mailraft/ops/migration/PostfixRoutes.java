@@ -81,7 +81,7 @@ final class PostfixRoutes {
   }
 
   void run() throws IOException {
-    result.cluster().set(50, ZONES, DEFAULT, "connections");
+    result.cluster().set(25, ZONES, DEFAULT, "port");
     Route usual = withWildcard(ofSender(PostfixLookup.ANY));
     if (transports.containsKey(usual.transport()) || isBuiltIn(usual.transport())) {
       zones.put(usual, DEFAULT);

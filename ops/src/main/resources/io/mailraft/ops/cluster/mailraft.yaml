@@ -32,6 +32,5 @@ log:
 # The first cluster document. After the first start, change it with "mailraft config apply" (docs/reference/cluster-document.md).
 zones:
   default:
-    connections: 50             # all deliveries together
+    port: 25                    # of the MX hosts, or of the next hop
     # host: smarthost.example.com   # send all mail to this server instead of the MX hosts
-    # port: 587

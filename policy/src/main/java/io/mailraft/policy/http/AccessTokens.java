@@ -125,6 +125,11 @@ public final class AccessTokens implements SecretReader {
     }
   }
 
+  @Override
+  public void forgetFailures() {
+    requests.asMap().values().removeIf(request -> request.token.isCompletedExceptionally());
+  }
+
   private Request start(ZoneSecurity.Login login, long nowNanos) {
     Request request = new Request(nowNanos);
     Thread.ofVirtual()
@@ -147,7 +152,9 @@ public final class AccessTokens implements SecretReader {
     form.put(
         "grant_type", client.refreshToken().isPresent() ? "refresh_token" : "client_credentials");
     form.put("client_id", client.clientId());
-    form.put("client_secret", secret(login.secret()));
+    if (!login.secret().isEmpty()) {
+      form.put("client_secret", secret(login.secret()));
+    }
     client.scope().ifPresent(scope -> form.put("scope", scope));
     if (client.refreshToken().isPresent()) {
       form.put("refresh_token", secret(client.refreshToken().get()));

@@ -14,7 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lifetime of access tokens, and the rotation of refresh tokens. */
 final class AccessTokensTest {
@@ -22,8 +23,9 @@ final class AccessTokensTest {
       new ConcurrentHashMap<>(Map.of("client", "secret", "refresh", "r0"));
   private final AtomicLong nanos = new AtomicLong();
 
-  @Test
-  void a_token_is_used_until_it_expires_or_is_refused() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"client", ""})
+  void a_token_is_used_until_it_expires_or_is_refused(String secret) throws Exception {
     HttpServer server = HttpServer.create(SmtpSink.loopback(0), 0);
     server.createContext(
         "/",
@@ -37,7 +39,8 @@ final class AccessTokensTest {
               "{\"access_token\": \"a%1$d\", \"refresh_token\": \"r%1$d\", \"expires_in\": \"100\"}"
                   .formatted(next)
                   .getBytes(UTF_8);
-          exchange.sendResponseHeaders(200, answer.length);
+          exchange.sendResponseHeaders(
+              form.contains("client_secret") == secret.isEmpty() ? 401 : 200, answer.length);
           exchange.getResponseBody().write(answer);
           exchange.close();
         });
@@ -60,7 +63,7 @@ final class AccessTokensTest {
     ZoneSecurity.Login login =
         new ZoneSecurity.Login(
             "ann",
-            "client",
+            secret,
             Optional.of(
                 new ZoneSecurity.OAuth2(url, "id", Optional.empty(), Optional.of("refresh"))));
     try {

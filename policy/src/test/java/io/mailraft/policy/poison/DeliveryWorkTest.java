@@ -63,7 +63,8 @@ class DeliveryWorkTest {
         DsnParameters.NONE,
         new Claim.Incidents(0, incidents, false),
         Flow.DEFAULT,
-        1);
+        1,
+        Duration.ZERO);
   }
 
   /** Conversion on a virtual thread, like that of a transaction. */

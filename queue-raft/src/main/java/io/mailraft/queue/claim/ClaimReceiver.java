@@ -17,6 +17,7 @@ import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.replica.ProgressWatch;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.store.ReplicaUnavailableException;
@@ -462,6 +463,7 @@ public final class ClaimReceiver
     }
     List<ClaimedDelivery> ready = new ArrayList<>(claims.getDeliveriesCount());
     long nowMillis = client.group().applied().stampMillis();
+    DeliveryAge ages = shard.ages(client.group().view(), nowMillis);
     ShardReader rows = new ShardReader(client.group().view());
     rows.prefetch(claims.getDeliveriesList().stream().map(ClaimReceiver::deliveryId).toList());
     Map<MessageId, Optional<StoredMessage>> messages = new HashMap<>();
@@ -478,7 +480,8 @@ public final class ClaimReceiver
                 claims.getEpoch(),
                 message.get(),
                 delivery.get(),
-                Math.max(0, nowMillis - Shard.startMillis(message.get())),
+                nowMillis - Shard.startMillis(message.get()),
+                ages.uncountedMillis(message.get(), delivery.get()),
                 ref.getOthers()));
       } else {
         // The delivery has ended in the meantime: a late report of another node said "delivered".

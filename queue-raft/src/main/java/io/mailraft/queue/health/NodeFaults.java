@@ -26,6 +26,7 @@ public final class NodeFaults {
 
   private volatile Supplier<List<ReceiverContact>> contacts = List::of;
   private volatile Supplier<Set<String>> zonesWithoutSource = Set::of;
+  private volatile Supplier<Set<String>> fullZones = Set::of;
   private volatile Supplier<Set<String>> zonesWithoutConnections = Set::of;
 
   public NodeFaults(InstantSource clock) {
@@ -53,6 +54,11 @@ public final class NodeFaults {
   /** Sets the supplier of the zones whose sources all have a failed proxy. It must not block. */
   public void reportZonesWithoutSource(Supplier<Set<String>> supplier) {
     zonesWithoutSource = supplier;
+  }
+
+  /** Sets the supplier of the zones whose mail waits for a connection. It must not block. */
+  public void reportFullZones(Supplier<Set<String>> supplier) {
+    fullZones = supplier;
   }
 
   /** Sets the supplier of the zones with {@link FaultCause#NO_CONNECTIONS}. It must not block. */
@@ -130,6 +136,7 @@ public final class NodeFaults {
     return HealthReport.newBuilder()
         .addAllFaults(present.values())
         .addAllContacts(contacts.get())
+        .addAllFullZones(fullZones.get())
         .addAllZonesWithoutSource(zonesWithoutSource.get())
         .addAllZonesWithoutConnections(zonesWithoutConnections.get())
         .build();

@@ -15,6 +15,7 @@ import io.mailraft.api.stored.StoredMessage;
  * @param ageMillis time since the message was due for delivery, by the clock of its shard. That
  *     clock never goes back and is the same for all nodes, so the age does not depend on the wall
  *     clocks of the accepting and the delivering node
+ * @param uncountedMillis part of the age that does not count towards the expiry
  * @param others which other nodes may still attempt the delivery if this node returns the claim
  */
 public record ClaimedDelivery(
@@ -24,4 +25,5 @@ public record ClaimedDelivery(
     StoredMessage message,
     StoredDelivery delivery,
     long ageMillis,
+    long uncountedMillis,
     Others others) {}

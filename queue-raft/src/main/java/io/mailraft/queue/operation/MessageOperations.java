@@ -17,7 +17,9 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.NodeReplicas;
+import io.mailraft.queue.replica.RetryRequests;
 import io.mailraft.queue.shard.PageBuilder;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
@@ -58,11 +60,18 @@ public final class MessageOperations {
   private final NodeReplicas replicas;
   private final QueueBrowser browser;
   private final Duration timeout;
+  private final Optional<KeyValueStore> signals;
 
   /**
    * @param browser the messages that the caller may access
+   * @param signals store for {@link RetryRequests}; empty if the caller must not affect other mail
    */
-  public MessageOperations(NodeReplicas replicas, QueueBrowser browser, Duration timeout) {
+  public MessageOperations(
+      NodeReplicas replicas,
+      QueueBrowser browser,
+      Optional<KeyValueStore> signals,
+      Duration timeout) {
+    this.signals = signals;
     this.replicas = replicas;
     this.browser = browser;
     this.timeout = timeout;
@@ -161,6 +170,9 @@ public final class MessageOperations {
       throws QueueException {
     if (seq < 0 || !browser.awaitExists(id)) {
       return;
+    }
+    if (request.operation() == Operation.RETRY && signals.isPresent()) {
+      RetryRequests.send(signals.get());
     }
     Shard shard = replicas.shards().get(id.shard());
     RaftGroupHandle group = replicas.groups().get(shard.number() + 1);

@@ -6,6 +6,7 @@ import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.RetryRequests;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -23,6 +24,11 @@ final class OperationStore {
 
   Optional<StoredOperation> find(String id) {
     return entries.value(NAMESPACE, id);
+  }
+
+  /** See {@link RetryRequests}. */
+  void signalRetry() throws QueueException {
+    RetryRequests.send(entries);
   }
 
   /** Returns all operations by id, which is the order of their creation. */

@@ -312,6 +312,9 @@ final class OperationTask {
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(included, selection);
     Predicate<Row> changes = changedBy(parameters);
+    if (parameters.operation() == Operation.RETRY) {
+      store.signalRetry();
+    }
     double rate = rate(operation);
     int batch = (int) Math.clamp(Math.ceil(rate), 1, BATCH);
     checked = operation.getOperation().getChecked();

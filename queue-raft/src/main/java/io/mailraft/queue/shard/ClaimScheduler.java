@@ -5,6 +5,7 @@ import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.config.flow.FairQueue;
 import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.control.SuspendedTargets;
@@ -16,6 +17,7 @@ import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.claim.LaneRotation;
 import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.NodeClaims;
+import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.shard.claim.ReassignmentStatus;
 import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.claim.ShardEvents;
@@ -90,6 +92,7 @@ final class ClaimScheduler implements ShardEvents {
   private final Reassignments reassignments;
   private final Function<String, OptionalInt> owners;
   private final ClaimOutbox outbox = new ClaimOutbox();
+  private final OutageRecovery outages = new OutageRecovery();
   private final SuspensionFilter suspensions;
 
   /** Node of the last attempt of queued retries, the oldest entry first. */
@@ -676,6 +679,15 @@ final class ClaimScheduler implements ShardEvents {
     } finally {
       lock.unlock();
     }
+  }
+
+  @Override
+  public void onAttempted(StoredDelivery row, boolean isDelivered) {
+    outages.onAttempted(row, isDelivered);
+  }
+
+  OutageRecovery outages() {
+    return outages;
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
@@ -168,7 +169,7 @@ final class DelayCheckTask {
       if (message.isEmpty() || message.get().getEnvelope().getSender().isEmpty()) {
         continue;
       }
-      long start = MessageTable.startMillis(message.get());
+      long start = DeliveryAge.startMillis(message.get());
       for (int seq = 1; seq <= message.get().getRecipients() && start <= latestStartMillis; seq++) {
         DeliveryId delivery = new DeliveryId(id, seq);
         Optional<StoredDelivery> row = DeliveryTable.find(delivery, view);

@@ -9,6 +9,7 @@ import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
@@ -24,6 +25,7 @@ import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.Counters.State;
 import io.mailraft.queue.shard.claim.ClaimOwner;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
@@ -83,6 +85,8 @@ final class DeliveryTable {
    */
   static final long NOT_YET = Long.MAX_VALUE;
 
+  private static final String DNS_FAILURE = "451 4.4.3 ";
+
   private final Counters counters;
   private final TimelineTable timelines;
   private final CountJournal counts;
@@ -124,6 +128,8 @@ final class DeliveryTable {
     record HandedOver(DeliveryId delivery, int nextNode) implements Event {}
 
     record Retried(DeliveryId delivery, int lastNode) implements Event {}
+
+    record Attempted(StoredDelivery row, boolean isDelivered) implements Event {}
 
     record Claimed(DeliveryId delivery, ClaimOwner owner) implements Event {}
 
@@ -309,6 +315,9 @@ final class DeliveryTable {
             .setLastMillis(stampMillis)
             .setNextMillis(next)
             .setDeferredBy(node)
+            .setUncountedMillis(outcome.getUncountedMillis())
+            .setOutage(outage(before, outcome))
+            .clearEarly()
             .setReply(outcome.getReply())
             .setCategoryValue(outcome.getCategoryValue())
             // The next zone has sources of its own.
@@ -321,7 +330,27 @@ final class DeliveryTable {
     trackZoneChange(delivery, before, after);
     putDue(delivery, after, batch);
     count(delivery, after, event, batch);
+    if (!after.getOutage().isEmpty()) {
+      events.add(new Event.Attempted(after, false));
+    }
     return before.getZone();
+  }
+
+  /**
+   * Returns what an attempt has not reached; empty if it had a transaction or another obstacle. An
+   * early attempt is not followed by another one, because only a part of a receiver may work.
+   */
+  private static String outage(StoredDelivery before, Outcome outcome) {
+    boolean isOutage =
+        !before.getEarly()
+            && !outcome.hasAttempt()
+            && outcome.getCategory() != ReplyCategory.GREYLISTED
+            && outcome.getCategory() != ReplyCategory.IP_BLOCKLISTED
+            && (!outcome.getHost().isEmpty() || outcome.getReply().startsWith(DNS_FAILURE));
+    if (!isOutage) {
+      return "";
+    }
+    return outcome.getReceiver().isEmpty() ? before.getDomain() : outcome.getReceiver();
   }
 
   private static String receiver(StoredDelivery before, StoredEvent.Builder event) {
@@ -345,20 +374,19 @@ final class DeliveryTable {
     }
   }
 
-  /**
-   * Queues a deferred delivery. Returns false if the delivery is not deferred, or not due.
-   *
-   * @param dueMillis latest time of a due delivery; 0 for any
-   */
-  boolean requeueDue(DeliveryId delivery, long dueMillis, Batch batch) {
+  /** Queues a deferred delivery. Returns false if the delivery is not deferred, or not due. */
+  boolean requeueDue(DeliveryId delivery, RequeueDue record, Batch batch) {
+    long dueMillis = record.getDueMillis();
     Optional<StoredDelivery> row = find(delivery, batch);
     if (row.isEmpty()
         || row.get().getState() != DeliveryState.DELIVERY_DEFERRED
+        || (record.getAfterOutage() && row.get().getOutage().isEmpty())
         || (dueMillis > 0 && row.get().getNextMillis() > dueMillis)) {
       return false;
     }
     removeWaiting(delivery, row.get(), batch);
-    requeue(delivery, withWaitStarted(delivery, row.get(), row.get().getNextMillis()), batch);
+    StoredDelivery due = row.get().toBuilder().setEarly(record.getAfterOutage()).build();
+    requeue(delivery, withWaitStarted(delivery, due, due.getNextMillis()), batch);
     return true;
   }
 
@@ -608,7 +636,7 @@ final class DeliveryTable {
     int events = addEvent(delivery, row.get(), kind, event, batch);
     long sendAtMillis =
         row.get().getSinceMillis() == NOT_YET
-            ? sendAtMillis(
+            ? DeliveryAge.sendAtMillis(
                 row.get(), MessageTable.find(delivery.message(), batch).orElseThrow().getEnvelope())
             : 0;
     if (sendAtMillis > stampMillis) {
@@ -627,13 +655,13 @@ final class DeliveryTable {
       trackAge(delivery, row.get(), 1);
     }
     StoredDelivery started = withWaitStarted(delivery, row.get(), stampMillis);
-    requeue(delivery, started.toBuilder().setEvents(events).build(), batch);
+    long releasedMillis =
+        operation == Operation.RELEASE ? stampMillis : started.getReleasedMillis();
+    requeue(
+        delivery,
+        started.toBuilder().setEvents(events).setReleasedMillis(releasedMillis).build(),
+        batch);
     return true;
-  }
-
-  /** Returns the time of the first attempt of a delivery, Unix milliseconds; 0 if it has none. */
-  static long sendAtMillis(StoredDelivery row, Envelope envelope) {
-    return row.getSendAtMillis() > 0 ? row.getSendAtMillis() : envelope.getSendAtMillis();
   }
 
   /**
@@ -759,6 +787,9 @@ final class DeliveryTable {
     byte[] row = after.toByteArray();
     batch.put(ShardKeys.DELIVERY, key, row);
     timelines.ended(key, row);
+    if (end == DeliveryState.END_DELIVERED) {
+      events.add(new Event.Attempted(after, true));
+    }
     return after;
   }
 

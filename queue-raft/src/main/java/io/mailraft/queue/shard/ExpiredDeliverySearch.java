@@ -2,14 +2,13 @@ package io.mailraft.queue.shard;
 
 import com.google.re2j.Pattern;
 import io.mailraft.api.log.OverdueDelivery;
-import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.receiver.RetrySchedule;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.LongStream;
 
 /**
  * Search for queued deliveries that waited too long for an attempt.
@@ -42,12 +40,6 @@ final class ExpiredDeliverySearch {
    * waiting time started later than the time in the id.
    */
   static final int MISSES_MAX = 10_000;
-
-  /**
-   * Maximum number of events that are read to find the time at which a delivery was released or
-   * retried.
-   */
-  private static final int EVENTS_MAX = 100;
 
   private final ReadView view;
   private final ShardStateMachine stateMachine;
@@ -199,17 +191,9 @@ final class ExpiredDeliverySearch {
         return Long.MAX_VALUE;
       }
       long start =
-          LongStream.of(
-                  MessageTable.startMillis(message.get()),
-                  stateMachine.expiryClock().startMillis(row.getZone()),
-                  targets.endedMillis(Kind.DOMAIN, lane.domain()),
-                  targets.endedMillis(Kind.ACCOUNT, account))
-              .max()
-              .getAsLong();
-      if (row.getEvents() > row.getAttempts()) {
-        // The timeline contains events other than attempts, perhaps a release or a retry.
-        start = Math.max(start, requeuedMillis(delivery));
-      }
+          DeliveryAge.startMillis(message.get())
+              + new DeliveryAge(stateMachine.expiryClock(), targets, nowMillis)
+                  .uncountedMillis(message.get(), row);
       long expires = start + expireAfterMillis;
       return row.getAttempts() == 0
           ? expires
@@ -233,31 +217,5 @@ final class ExpiredDeliverySearch {
       lastId = Optional.of(id);
     }
     return lastMessage;
-  }
-
-  /**
-   * Returns the time at which a delivery was last released or retried; 0 if it never was. If the
-   * message has many events, the result can be later than the actual time.
-   */
-  private long requeuedMillis(DeliveryId delivery) {
-    long[] requeued = {0};
-    int[] events = {0};
-    view.scanDown(
-        ShardKeys.EVENT,
-        ShardKeys.eventFirst(delivery.message()),
-        ShardKeys.eventEnd(delivery.message()),
-        (key, value) -> {
-          StoredEvent event = TimelineTable.parse(delivery.message(), value);
-          boolean found =
-              event.getSeq() == delivery.seq()
-                  && (event.getKind() == EventKind.EVENT_RELEASED
-                      || event.getKind() == EventKind.EVENT_RETRIED);
-          if (found || ++events[0] == EVENTS_MAX) {
-            requeued[0] = event.getStampMillis();
-            return false;
-          }
-          return true;
-        });
-    return requeued[0];
   }
 }

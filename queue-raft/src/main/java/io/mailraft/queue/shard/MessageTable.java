@@ -373,14 +373,6 @@ final class MessageTable {
             });
   }
 
-  /**
-   * Returns the log time from which the age of a message counts: the time at which it was stored or
-   * the time at which it was to be sent, whichever is later.
-   */
-  static long startMillis(StoredMessage message) {
-    return Math.max(message.getStampMillis(), message.getEnvelope().getSendAtMillis());
-  }
-
   private static Optional<StoredUpload> upload(MessageId id, ReadView view) {
     return view.get(ShardKeys.UPLOAD, ShardKeys.message(id)).map(bytes -> parseUpload(id, bytes));
   }

@@ -21,7 +21,7 @@ import java.util.Set;
  */
 final class NodeClaimsTable implements Reassignments.Nodes {
   /**
-   * Factor for the room of preferred nodes. A node asks for four claims per connection, so it stays
+   * Factor for the room of preferred nodes. With four claims per connection, such a node stays
    * ahead of an idle node until its connections are in use.
    */
   private static final double PREFERRED_WEIGHT = 4.0 / 3;
@@ -134,7 +134,10 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     return nodeWithMostRoom(lane, Set.of());
   }
 
-  /** Returns the node with the most room for a lane that is not excluded. */
+  /**
+   * Returns the node with the most room for a lane that is not excluded. Room is relative, so that
+   * nodes get mail in proportion to their demand.
+   */
   Optional<Map.Entry<Integer, NodeClaims>> nodeWithMostRoom(Lane lane, Set<Integer> excluded) {
     return nodeClaims.entrySet().stream()
         .filter(entry -> !excluded.contains(entry.getKey()) && isCandidate(entry, lane))
@@ -142,7 +145,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
         .max(
             Comparator.<Map.Entry<Integer, NodeClaims>>comparingDouble(
                     entry ->
-                        entry.getValue().room(lane)
+                        entry.getValue().freePart(lane)
                             * (preferred.contains(entry.getKey()) ? PREFERRED_WEIGHT : 1))
                 .thenComparing(entry -> entry.getKey() == self));
   }

@@ -13,6 +13,7 @@ import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -129,7 +130,7 @@ public record OpenMessages(Shard shard, ReadView view) {
             Flows.priority(row.getPriority()) == Flows.priority(envelope.getPriority())
                 ? QueuePriority.QUEUE_PRIORITY_UNSPECIFIED
                 : Flows.stored(Flows.priority(row.getPriority())))
-        .setSendAtMillis(later ? DeliveryTable.sendAtMillis(row, envelope) : 0)
+        .setSendAtMillis(later ? DeliveryAge.sendAtMillis(row, envelope) : 0)
         .setHeld(row.getState() == DeliveryState.HELD ? "held: " + row.getHeldReason() : "")
         .build();
   }

@@ -22,9 +22,11 @@ import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.ReplicatedState;
 import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.ExpiryClock;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.OpenNotification;
 import io.mailraft.queue.shard.row.RecordValidator;
@@ -379,7 +381,14 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    * which it was stored or the time at which it was to be sent, whichever is later.
    */
   public static long startMillis(StoredMessage message) {
-    return MessageTable.startMillis(message);
+    return DeliveryAge.startMillis(message);
+  }
+
+  /** Returns the present ages of deliveries. Reads one row. */
+  public DeliveryAge ages(ReadView view, long nowMillis) {
+    ExpiryClock stored = new ExpiryClock();
+    stored.load(view);
+    return new DeliveryAge(stored, control.current().targets(), nowMillis);
   }
 
   /** Returns a delivery that is open or whose timeline is kept, according to this replica. */

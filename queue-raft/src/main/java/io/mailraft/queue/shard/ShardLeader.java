@@ -24,6 +24,7 @@ import io.mailraft.queue.raft.GroupMembers;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.group.GroupClock;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
@@ -164,6 +165,7 @@ final class ShardLeader implements AutoCloseable {
     tasks.every(name + "-cleanup", cleanupInterval, this::cleanUp);
     tasks.every(name + "-expiry", INTERVAL, expiry::runIfDue);
     tasks.every(name + "-deadlines", INTERVAL, deadlines::run);
+    tasks.every(name + "-outages", OutageRecovery.INTERVAL, this::requeueAfterOutages);
     tasks.every(name + "-delays", INTERVAL, delays::runIfDue);
     planRequests.release();
   }
@@ -453,6 +455,18 @@ final class ShardLeader implements AutoCloseable {
     boolean more = true;
     while (open && more) {
       more = due.requeueSome(nowMillis());
+    }
+  }
+
+  private void requeueAfterOutages() throws InterruptedException {
+    if (new LaneMemory(stateMachine.counters(), settings.laneBytesMax()).hasRoomForDue()) {
+      RequeueDue next =
+          scheduler
+              .outages()
+              .next(group.view(), delivery -> DeliveryTable.find(delivery, group.view()));
+      if (next.getDeliveriesCount() > 0) {
+        var _ = proposeDue(next); // After a failure, these deliveries keep their regular time.
+      }
     }
   }
 

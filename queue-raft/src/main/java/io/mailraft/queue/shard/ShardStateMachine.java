@@ -216,6 +216,8 @@ final class ShardStateMachine implements ReplicatedState {
           to.onHandedOver(delivery, nextNode);
       case DeliveryTable.Event.Retried(DeliveryId delivery, int lastNode) ->
           to.onRetried(delivery, lastNode);
+      case DeliveryTable.Event.Attempted(StoredDelivery row, boolean isDelivered) ->
+          to.onAttempted(row, isDelivered);
       case DeliveryTable.Event.Claimed(DeliveryId delivery, ClaimOwner owner) ->
           to.onClaimed(delivery, owner);
       case DeliveryTable.Event.Unclaimed(DeliveryId delivery, ClaimOwner owner) ->
@@ -316,8 +318,7 @@ final class ShardStateMachine implements ReplicatedState {
       case REQUEUE -> {
         int requeued = 0;
         for (DeliveryRef ref : record.getRequeue().getDeliveriesList()) {
-          requeued +=
-              deliveries.requeueDue(idOf(ref), record.getRequeue().getDueMillis(), batch) ? 1 : 0;
+          requeued += deliveries.requeueDue(idOf(ref), record.getRequeue(), batch) ? 1 : 0;
         }
         yield new ApplyResult.Accepted(at.index(), requeued);
       }

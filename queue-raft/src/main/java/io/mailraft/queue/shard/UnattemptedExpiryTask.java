@@ -9,6 +9,7 @@ import io.mailraft.config.node.LogConfig;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ExpiryClock;
 import io.mailraft.queue.shard.row.Lane;
@@ -47,7 +48,8 @@ final class UnattemptedExpiryTask {
 
   private static final int CHECKS_IN_LIMIT = 20;
   private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
-  private static final Duration INTERVAL_MAX = Duration.ofMinutes(10);
+  private static final Duration INTERVAL_MAX =
+      DeliveryAge.OUTAGE_MAX.dividedBy(UnattemptedExpiryTask.MISSED_MAX);
 
   /** If no check ran for this many intervals, the time in between counts as an outage. */
   private static final int MISSED_MAX = 3;

@@ -205,7 +205,7 @@ class ExpiryTaskTest {
             "zones: { bulk: { receivers: { example.com: { expireAfter: 10m } } } }", "document");
     ExpirySettings settings = new ExpirySettings(document, ReceiverSettings.BUILT_IN);
     assertThat(settings.expireAfter(new Lane("default", "example.com")))
-        .isEqualTo(Duration.ofDays(2));
+        .isEqualTo(Duration.ofDays(5));
     DeliveryId delivery = store();
     task.run(settings);
     for (int i = 0; i < 20; i++) {

@@ -49,7 +49,7 @@ export function Node({ name }) {
   }
   const sources = sourcesOf(cluster, name);
   const isOwn = (source) => sources.includes(source) || source === name || source === "node " + name;
-  const shares = cluster.zones.flatMap((zone) => zone.servers.filter((server) => server.node === name).map((server) => [zone.name, server.connections]));
+  const shares = cluster.zones.flatMap((zone) => zone.servers.filter((server) => server.node === name).map((server) => [zone.name, server]));
   return html`
     <${ObjectHeader} kind="Node" name=${name} state=${stateOf(node)} back=${["Nodes", ["nodes"]]}>
       <${DrainButton} node=${node} onDone=${cluster.reload} />
@@ -69,7 +69,7 @@ export function Node({ name }) {
         <dt>Zones</dt>
         <dd>
           ${shares.length === 0 && "none"}
-          ${shares.map(([zone, connections]) => html`<span class="item"><a href=${link(["zones", zone])}>${zone}</a>, ${plural(connections, "connection")}</span> `)}
+          ${shares.map(([zone, server]) => html`<span class="item"><a href=${link(["zones", zone])}>${zone}</a>${server.unlimited ? "" : `, ${plural(server.connections, "connection")}`}</span> `)}
         </dd>
       </div>
     </dl>

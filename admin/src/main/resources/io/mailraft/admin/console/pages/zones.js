@@ -34,7 +34,7 @@ export function Zones() {
             <tr key=${zone.name}>
               <th><a href=${link(["zones", zone.name])}>${zone.name}</a></th>
               <td><${ZoneState} zone=${zone} /></td>
-              <td class="number">${number(sum(servers, "connections"))}</td>
+              <td class="number">${servers.some((server) => server.unlimited) ? "unlimited" : number(sum(servers, "connections"))}</td>
               <td>${servers.map((server) => server.node).join(", ")}</td>
               <td class="number">${number(zone.queued)}</td>
               <td class="number">${number(zone.claimed)}</td>
@@ -81,7 +81,7 @@ export function Zone({ name }) {
             (server) => html`
               <tr>
                 <th><a href=${link(["nodes", server.node])}>${server.node}</a></th>
-                <td class="number">${number(server.connections)}</td>
+                <td class="number">${server.unlimited ? "unlimited" : number(server.connections)}</td>
                 <td>${server.sources.length > 0 ? server.sources.map((source) => html`<${Source} address=${source} />`) : "addresses of the node"}</td>
               </tr>
             `,

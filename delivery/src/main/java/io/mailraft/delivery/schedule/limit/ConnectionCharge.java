@@ -1,6 +1,6 @@
 package io.mailraft.delivery.schedule.limit;
 
-import io.mailraft.delivery.smtp.HostExchange;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,11 +10,9 @@ import java.util.Optional;
  */
 public final class ConnectionCharge {
   private List<SiteLimits.ConnectionCap> caps;
-  private Optional<HostExchange> exchange = Optional.empty();
-  private long waitingSinceNanos;
 
-  /** Whether it counts in the share of untested sites. */
-  public boolean untested;
+  /** The address whose limit applies; empty until it is known. */
+  public Optional<InetAddress> address = Optional.empty();
 
   /** The host whose limits apply. */
   public String host;
@@ -25,20 +23,6 @@ public final class ConnectionCharge {
   public ConnectionCharge(List<SiteLimits.ConnectionCap> caps, String host) {
     this.caps = caps;
     this.host = host;
-  }
-
-  public void startWaiting(HostExchange unanswered, long nowNanos) {
-    exchange = Optional.of(unanswered);
-    waitingSinceNanos = nowNanos;
-  }
-
-  /** Returns the exchange that the host has to answer. */
-  public HostExchange exchange() {
-    return exchange.orElseThrow();
-  }
-
-  public long waitingSinceNanos() {
-    return waitingSinceNanos;
   }
 
   public List<SiteLimits.ConnectionCap> caps() {

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Counters of an engine's connections under each connection limit of the throttles, over all zones
@@ -18,9 +19,14 @@ import java.util.concurrent.TimeUnit;
  * <p>A claimant that reaches a limit waits in the queue of that limit only, so it never blocks
  * capacity of another limit. When a connection closes, its place is offered to the first claimant
  * of the queue for one second. While claimants wait, idle connections under the limit are closed.
+ *
+ * <p>If a host refuses a connection, its limit falls to the number of the others. It then rises by
+ * one in each minute.
  */
 public final class ConnectionLimits {
   private static final long OFFER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long RAISE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** A site and source that may need a connection. Called on another thread, without locks. */
   public interface Claimant {
@@ -48,6 +54,13 @@ public final class ConnectionLimits {
     private final LinkedHashSet<Holder> idle = new LinkedHashSet<>();
     private Optional<Claimant> offered = Optional.empty();
     private long offerEndsNanos;
+    private int configured = Integer.MAX_VALUE;
+    private long tolerated = Integer.MAX_VALUE;
+    private long refusedNanos;
+
+    private long limit(long now) {
+      return Math.min(configured, tolerated + Math.max(0, now - refusedNanos) / RAISE_NANOS);
+    }
 
     private boolean unused() {
       return open == 0 && queue.isEmpty() && idle.isEmpty() && offered.isEmpty();
@@ -57,21 +70,23 @@ public final class ConnectionLimits {
      * Returns whether one more connection fits. A place that is offered to another claimant counts
      * as used.
      */
-    private boolean hasRoom(int limit, Claimant claimant, long now) {
+    private boolean hasRoom(Claimant claimant, long now) {
       boolean reserved =
           offered.isPresent() && !offered.get().equals(claimant) && now - offerEndsNanos < 0;
-      return open + (reserved ? 1 : 0) < limit;
+      return open + (reserved ? 1 : 0) < limit(now);
     }
   }
 
   private final Executor executor;
+  private final LongSupplier nanoClock;
   private final Map<String, Counted> counters = new HashMap<>();
   private final Map<Claimant, String> waiting = new HashMap<>();
 
   /**
    * @param executor runs claimants and holders; must not run them in the calling thread
    */
-  public ConnectionLimits(Executor executor) {
+  public ConnectionLimits(Executor executor, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.executor = executor;
   }
 
@@ -83,10 +98,13 @@ public final class ConnectionLimits {
    */
   public synchronized Optional<String> enter(
       List<SiteLimits.ConnectionCap> caps, Claimant claimant) {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     for (SiteLimits.ConnectionCap cap : caps) {
-      Counted counted = counters.computeIfAbsent(cap.counter(), name -> new Counted());
-      if (!counted.hasRoom(cap.limit(), claimant, now)) {
+      Counted counted = counters.getOrDefault(cap.counter(), new Counted());
+      counted.configured = cap.limit();
+      if (!counted.hasRoom(claimant, now)) {
+        counters.put(cap.counter(), counted);
+        counted.offered = counted.offered.filter(other -> !other.equals(claimant));
         enqueue(cap.counter(), counted, claimant);
         return Optional.of(cap.counter());
       }
@@ -107,6 +125,22 @@ public final class ConnectionLimits {
       Holder oldest = counted.idle.removeFirst();
       executor.execute(oldest::yieldIfIdle);
     }
+  }
+
+  /**
+   * Lowers a limit, because its host has refused one of the counted connections.
+   *
+   * @return false if there is no other connection, so that their number is not the cause
+   */
+  public synchronized boolean lower(SiteLimits.ConnectionCap cap) {
+    Counted counted = counters.get(cap.counter());
+    if (counted == null || counted.open <= 1) {
+      return false;
+    }
+    long now = nanoClock.getAsLong();
+    counted.tolerated = Math.max(1, Math.min(counted.limit(now), counted.open - 1));
+    counted.refusedNanos = now;
+    return true;
   }
 
   /** Removes a claimant that no longer needs a connection from the queue. */
@@ -147,9 +181,9 @@ public final class ConnectionLimits {
   }
 
   private void offer(Counted counted) {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     boolean free = counted.offered.isEmpty() || now - counted.offerEndsNanos >= 0;
-    if (free && !counted.queue.isEmpty()) {
+    if (free && counted.open < counted.limit(now) && !counted.queue.isEmpty()) {
       Claimant first = counted.queue.poll();
       counted.offered = Optional.of(first);
       counted.offerEndsNanos = now + OFFER_NANOS;

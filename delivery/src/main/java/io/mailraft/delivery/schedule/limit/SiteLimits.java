@@ -31,7 +31,12 @@ public record SiteLimits(
    * @param counter name of the limit
    * @param limit this node's share of the limit; can be 0
    */
-  public record ConnectionCap(String counter, int limit) {}
+  public record ConnectionCap(String counter, int limit) {
+    /** Returns whether neither the operator nor a profile has set this limit. */
+    public boolean isDefault() {
+      return counter.startsWith(Throttle.RECEIVER);
+    }
+  }
 
   public SiteLimits {
     counters = List.copyOf(counters);
@@ -53,9 +58,7 @@ public record SiteLimits(
             .filter(each -> each.warmUp().isPresent())
             .filter(each -> each.id().equals(source))
             .findFirst();
-    if (binding.isEmpty() && zoneRate.isEmpty() && warming.isEmpty()) {
-      return FREE;
-    }
+
     String zone = plan.config().name();
     List<String> counters = new ArrayList<>(3);
     List<ConnectionCap> caps = new ArrayList<>(2);
@@ -79,7 +82,29 @@ public record SiteLimits(
         caps.add(new ConnectionCap(counter, limit));
       }
     }
+    if (hasDefaultLimit(plan, binding)) {
+      caps.add(defaultLimit(plan, site));
+    }
     return new SiteLimits(counters, caps, perSecond, spacingNanos);
+  }
+
+  /** Returns whether {@link #defaultLimit} applies. A fixed next hop has the limit of its zone. */
+  public static boolean hasDefaultLimit(ZoneAssignment plan, List<Throttle> binding) {
+    return plan.config().host().isEmpty()
+        && binding.stream().allMatch(throttle -> throttle.connections().isEmpty());
+  }
+
+  /**
+   * Returns the default limit of a site or an address. Zones without a pool share it, because they
+   * have the same sources.
+   */
+  public static ConnectionCap defaultLimit(ZoneAssignment plan, String receiver) {
+    String counter =
+        Throttle.RECEIVER
+            + receiver
+            + (plan.config().pool().sources().isEmpty() ? "" : " zone=" + plan.config().name());
+    return new ConnectionCap(
+        counter, Math.max(1, plan.shares().of(counter, Throttle.RECEIVER_CONNECTIONS)));
   }
 
   /** Returns the counter of the source's warm-up; empty if there is none. */

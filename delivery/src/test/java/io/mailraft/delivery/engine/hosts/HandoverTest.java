@@ -177,7 +177,10 @@ class HandoverTest {
   @InTier(Tier.SICK_NODES)
   @RunsAlone
   void i14_mail_with_a_near_deadline_does_not_wait_for_a_silent_host() throws Exception {
-    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
+        // The system drops further packets when the backlog is full.
+        Socket _ = new Socket(silent.getInetAddress(), silent.getLocalPort());
+        Socket _ = new Socket(silent.getInetAddress(), silent.getLocalPort());
         Rig rig = Rig.to(silent.getLocalPort()).timeout(Duration.ofMinutes(5)).start()) {
       rig.others = List.of(OTHER);
       rig.engine.offer(rig.message("patient@to.example"));

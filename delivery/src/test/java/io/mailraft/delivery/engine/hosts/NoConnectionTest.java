@@ -148,7 +148,7 @@ class NoConnectionTest {
           .isEqualTo(1);
       gate.countDown();
       assertThat(rig.await(2)).allMatch(Outcome.Deferred.class::isInstance);
-      assertThat(sink.connections()).isEqualTo(1);
+      assertThat(sink.connections()).as("the second message waits for a probe").isEqualTo(2);
     }
   }
 

@@ -83,7 +83,7 @@ class RefusedGreetingTest {
         SmtpSink first = sink("127.0.0.11", 0, busy);
         SmtpSink _ = sink("127.0.0.12", first.port(), refused);
         Rig rig = Rig.byMx(first.port(), dns.port()).start()) {
-      // The second delivery gets the cached reply.
+      // For the second delivery, both hosts have failed before.
       for (int i = 0; i < 2; i++) {
         Outcome outcome = rig.deliverOne();
         assertThat(outcome.reply()).isEqualTo("554 5.7.1 No");

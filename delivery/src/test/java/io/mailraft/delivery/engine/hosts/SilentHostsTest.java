@@ -2,6 +2,10 @@ package io.mailraft.delivery.engine.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.flow.Flow;
+import io.mailraft.config.flow.Priority;
+import io.mailraft.config.flow.Sender;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
@@ -43,13 +47,33 @@ class SilentHostsTest {
             .withScript(script));
   }
 
+  private static Claim ofOtherSender(Claim plain) {
+    return new Claim(
+        plain.messageId(),
+        plain.seq(),
+        plain.epoch(),
+        plain.zone(),
+        plain.domain(),
+        plain.recipient(),
+        plain.message(),
+        0,
+        plain.lastSource(),
+        plain.others(),
+        0,
+        plain.dsn(),
+        plain.incidents(),
+        new Flow(new Sender("", "other.example"), Priority.NORMAL),
+        1,
+        plain.uncounted());
+  }
+
   /**
    * Sends a message and waits for the outcome of the only claim for its domain. Connections to
    * silent hosts end much later, after {@link #SMTP_TIMEOUT}.
    */
   private static void assertDelivered(Rig rig, String domain) throws Exception {
     long end = System.nanoTime() + Rig.TIMEOUT.toNanos();
-    List<Claim> claims = rig.message("x@" + domain);
+    List<Claim> claims = List.of(ofOtherSender(rig.message("x@" + domain).getFirst()));
     rig.engine.offer(claims);
     while (true) {
       Outcome outcome = rig.outcomes.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -85,7 +109,7 @@ class SilentHostsTest {
         SmtpSink _ = sink("127.0.0.12", healthy.port(), SinkScript.OBEDIENT, tls);
         Rig rig =
             Rig.byMx(healthy.port(), dns.port())
-                .connections(CONNECTIONS)
+                .connections(SILENT_DOMAINS / 3)
                 .timeout(SMTP_TIMEOUT)
                 .start()) {
       dns.mx("tested.example", 10, "a.example").address("a.example", "127.0.0.11");
@@ -169,7 +193,7 @@ class SilentHostsTest {
   }
 
   @Test
-  void one_silent_server_with_many_names_gets_few_connections() throws Exception {
+  void one_silent_server_with_many_names_gets_the_connections_of_one_receiver() throws Exception {
     SSLContext tls = TestCertificate.selfSigned("sink.example");
     try (FakeDnsServer dns = FakeDnsServer.start();
         SmtpSink healthy = sink("127.0.0.11", 0, SinkScript.OBEDIENT, tls);
@@ -191,7 +215,7 @@ class SilentHostsTest {
         rig.engine.offer(rig.message("a@s" + i + ".example"));
       }
       assertDelivered(rig, "new.example");
-      assertThat(silent.connections()).isBetween(1L, 2L);
+      assertThat(silent.connections()).isBetween(1L, (long) Throttle.RECEIVER_CONNECTIONS);
       rig.engine.close();
       rig.outcomes.clear();
     }

@@ -468,7 +468,8 @@ class SmtpTransactionTest {
               new DsnParameters("HDRS", "QQ314", "SUCCESS,DELAY", "rfc822;bob@to.example"),
               Claim.Incidents.NONE,
               plain.flow(),
-              1);
+              1,
+              plain.uncounted());
       Outcome outcome = rig.deliver(List.of(claim)).getFirst();
       assertThat(outcome.details().orElseThrow().notifies()).isEqualTo(offered);
       assertThat(received.getFirst().mailParameters())

@@ -105,6 +105,12 @@ public final class NodeClaims {
     return takes(lane.zone()) ? limits.getOrDefault(scope.get(), 0) - held(scope.get()) : 0;
   }
 
+  /** Returns {@link #room(Lane)} as a part of the limit that applies: at most 1. */
+  public double freePart(Lane lane) {
+    int limit = limitOf(lane).map(limits::get).orElseGet(() -> wanted.getOrDefault(lane.zone(), 0));
+    return (double) room(lane) / Math.max(1, limit);
+  }
+
   /** Changes the number of claims that the node holds in a lane. */
   public void addClaims(Lane lane, int change) {
     add(LimitScope.ofSender(lane), change);

@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard.claim;
 
+import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 
@@ -32,6 +33,9 @@ public interface ShardEvents {
 
   /** Called before {@link #onQueued} if the next attempt should avoid the node of the last one. */
   void onRetried(DeliveryId delivery, int lastNode);
+
+  /** Called with the new row of a delivery that was delivered, or that an outage has deferred. */
+  void onAttempted(StoredDelivery row, boolean isDelivered);
 
   /** Called when a delivery was claimed. */
   void onClaimed(DeliveryId delivery, ClaimOwner owner);

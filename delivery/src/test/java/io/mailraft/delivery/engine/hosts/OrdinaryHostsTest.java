@@ -1,0 +1,117 @@
+package io.mailraft.delivery.engine.hosts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.mailraft.delivery.Outcome;
+import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.reach.OtherNodes;
+import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
+import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
+import io.mailraft.testkit.SmtpSink;
+import io.mailraft.testkit.cluster.Await;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Hosts that pause, limit their connections, share an address or have a dead one. */
+@InTier(Tier.STRESS)
+class OrdinaryHostsTest {
+  private static SmtpSink sink(SinkScript script) throws IOException {
+    return SmtpSink.start(SmtpSink.Options.of(_ -> {}).withScript(script));
+  }
+
+  private static void assertDelivered(Rig rig, FakeDnsServer dns, int domains) throws Exception {
+    for (int i = 0; i < domains; i++) {
+      dns.address("d" + i + ".example", "127.0.0.1");
+      rig.engine.offer(rig.message("a@d" + i + ".example"));
+    }
+    assertThat(rig.await(domains)).hasOnlyElementsOfType(Outcome.Delivered.class);
+  }
+
+  @Test
+  void a_pause_of_35_seconds_is_awaited_although_other_mail_and_other_nodes_wait()
+      throws Exception {
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.CONNECT && point.connection() <= 2) {
+            Uninterruptibles.sleepUninterruptibly(Duration.ofSeconds(35));
+          }
+          return SinkAction.PROCEED;
+        };
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = sink(script);
+        Rig rig =
+            Rig.byMx(sink.port(), dns.port())
+                .connections(3)
+                .timeout(Duration.ofMinutes(5))
+                .start()) {
+      rig.others = List.of(new OtherNodes.Peer(2, "n2", List.of()));
+      for (int i = 0; i < 3; i++) {
+        dns.address("d" + i + ".example", "127.0.0.1");
+        rig.engine.offer(rig.message("a@d" + i + ".example"));
+      }
+      Await.until(
+          Rig.TIMEOUT, "report of the full zone", () -> rig.engine.fullZones().contains("default"));
+      assertThat(rig.await(3))
+          .filteredOn(Outcome.Delivered.class::isInstance)
+          .hasSizeGreaterThanOrEqualTo(2)
+          .hasSize((int) sink.connections());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20, 0", "5, 40"})
+  void domains_on_one_address_share_a_limit_that_follows_refusals(int allowed, int refusalsMax)
+      throws Exception {
+    AtomicInteger refusals = new AtomicInteger();
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.CONNECT && point.openConnections() > allowed) {
+            refusals.incrementAndGet();
+            return SinkAction.replyThenClose("421 4.7.0 Too many connections");
+          }
+          if (point.stage() == SessionStage.DOT) {
+            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(200));
+          }
+          return SinkAction.PROCEED;
+        };
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = sink(script);
+        Rig rig = Rig.byMx(sink.port(), dns.port()).connections(1000).start()) {
+      assertDelivered(rig, dns, 100);
+      assertThat(refusals).hasValueLessThanOrEqualTo(refusalsMax);
+    }
+  }
+
+  @Test
+  void a_first_host_that_drops_packets_does_not_cost_the_timeout() throws Exception {
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = sink(SinkScript.OBEDIENT);
+        // The system drops further packets when the backlog is full.
+        ServerSocket full = new ServerSocket(sink.port(), 1, InetAddress.ofLiteral("127.0.0.11"));
+        Socket _ = new Socket(full.getInetAddress(), sink.port());
+        Socket _ = new Socket(full.getInetAddress(), sink.port());
+        Rig rig = Rig.byMx(sink.port(), dns.port()).timeout(Duration.ofMinutes(5)).start()) {
+      dns.mx("d0.example", 10, "dead.example")
+          .address("dead.example", "127.0.0.11")
+          .mx("d0.example", 20, "d0.example");
+      long start = System.nanoTime();
+      assertDelivered(rig, dns, 1);
+      assertThat(Duration.ofNanos(System.nanoTime() - start))
+          .isLessThan(ConnectionAttempt.HANDSHAKE_PATIENCE);
+    }
+  }
+}
