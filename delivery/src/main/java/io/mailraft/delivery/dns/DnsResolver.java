@@ -153,7 +153,7 @@ public final class DnsResolver {
             ? ResolverConfig.getCurrentConfig().servers()
             : config.servers().stream().map(HostPort::toSocketAddress).toList();
     this.upstream =
-        upstream(systemSettings().orElseGet(() -> new ResolverSettings(addresses, List.of(), 1)));
+        upstream(systemSettings().orElseGet(() -> new ResolverSettings(addresses, List.of())));
     this.answers =
         Caffeine.newBuilder()
             .maximumWeight(CACHE_BYTES_MAX)
@@ -372,7 +372,8 @@ public final class DnsResolver {
     LookupSession.LookupSessionBuilder session =
         LookupSession.builder().resolver(recorder).executor(validates ? budget : executor);
     if (question.hostsFile() && !question.name().endsWith(".")) {
-      session.searchPath(used.settings().search()).ndots(used.settings().ndots());
+      // A name with a dot goes first, because dnsjava ends its search at a failed search domain.
+      session.searchPath(used.settings().search()).ndots(1);
       name = name.relativize(Name.root);
     }
     return session

@@ -12,12 +12,8 @@ import org.slf4j.LoggerFactory;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.config.ResolvConfResolverConfigProvider;
 
-/**
- * Name servers and search domains, as in resolv.conf(5).
- *
- * @param ndots number of dots from which a name is tried before the search domains
- */
-record ResolverSettings(List<InetSocketAddress> servers, List<Name> search, int ndots) {
+/** Name servers and search domains, as in resolv.conf(5). */
+record ResolverSettings(List<InetSocketAddress> servers, List<Name> search) {
   private static final Logger LOG = LoggerFactory.getLogger(ResolverSettings.class);
 
   /** Reads a file. Returns empty if it cannot be read or names no server, as during a rewrite. */
@@ -35,8 +31,7 @@ record ResolverSettings(List<InetSocketAddress> servers, List<Name> search, int 
       parseResolvConf(text);
       return new ResolverSettings(
           servers().stream().filter(server -> !server.isUnresolved()).toList(),
-          List.copyOf(searchPaths()),
-          Math.max(1, ndots()));
+          List.copyOf(searchPaths()));
     }
   }
 }

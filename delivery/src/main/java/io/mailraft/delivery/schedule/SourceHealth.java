@@ -32,6 +32,9 @@ final class SourceHealth {
   private static final Duration PROBE_INTERVAL_MAX = Duration.ofMinutes(1);
   private static final int PROBES_PER_OUTAGE = 4;
 
+  /** Reply code of RFC 4954 6, as the reason of a failed login quotes it. */
+  private static final String WRONG_LOGIN = ": 535 ";
+
   private static final Duration BACKOFF_MAX = Duration.ofMinutes(10);
   private static final double JITTER = 0.1;
 
@@ -157,6 +160,10 @@ final class SourceHealth {
                 PROBE_INTERVAL_MIN.toNanos(),
                 PROBE_INTERVAL_MAX.toNanos())
             : Math.clamp(nowNanos - since, BACKOFF_MIN.toNanos(), BACKOFF_MAX.toNanos());
+    if (since != nowNanos && reply.text().contains(WRONG_LOGIN)) {
+      least =
+          Math.max(least, BACKOFF_MIN.toNanos()); // Providers lock accounts after failed logins.
+    }
     long nanos = (long) (least * (1 + JITTER * ThreadLocalRandom.current().nextDouble()));
     lastPause = Optional.of(new Pause(Cause.DEAD, nowNanos + nanos, since, reply, host));
   }
@@ -196,6 +203,17 @@ final class SourceHealth {
             .map(Pause::sinceNanos)
             .orElse(nowNanos);
     lastPause = Optional.of(new Pause(cause, nowNanos + time.toNanos(), since, reply, host));
+  }
+
+  /** Allows a probe now. If it fails, the outage counts as the same one. */
+  synchronized void probeNow(long nowNanos) {
+    lastPause =
+        lastPause.map(
+            pause ->
+                pause.cause() == Cause.BLOCKLISTED
+                    ? pause
+                    : new Pause(
+                        pause.cause(), nowNanos, pause.sinceNanos(), pause.reply(), pause.host()));
   }
 
   /** Called when a host of the site has accepted MAIL. Ends every pause except a blocklisting. */

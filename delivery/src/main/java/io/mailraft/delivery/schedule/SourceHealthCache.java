@@ -78,7 +78,7 @@ public final class SourceHealthCache {
 
   /** Ends all pauses except those for blocklistings. */
   public void endPauses() {
-    all.asMap().values().forEach(SourceHealth::works);
+    all.asMap().values().forEach(health -> health.probeNow(System.nanoTime()));
   }
 
   private static int heapBytes(Key key, SourceHealth health) {

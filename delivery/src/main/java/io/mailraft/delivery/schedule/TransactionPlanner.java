@@ -27,8 +27,7 @@ final class TransactionPlanner {
   private static final SmtpReply LEASE_EXPIRED =
       SmtpReply.of(451, "4.3.0", "The lease expired before the message was sent");
 
-  private static final SmtpReply TOO_LATE =
-      SmtpReply.of(451, "4.4.7", "Not delivered in time (deliverBy)");
+  static final SmtpReply TOO_LATE = SmtpReply.of(451, "4.4.7", "Not delivered in time (deliverBy)");
 
   private final SiteRegistry sites;
   private final DomainClaimLimiter claimLimiter;

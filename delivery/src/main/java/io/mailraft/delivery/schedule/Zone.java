@@ -574,6 +574,19 @@ public final class Zone
           site.takeUntil(nowNanos - expireAfter.toNanos()),
           OutcomeRecorder.notAttempted(expireAfter, cause),
           AttemptRoute.NONE);
+      if (site.connections() == 0) {
+        outcomes.deferred(
+            site.takeIf(
+                claim ->
+                    claim
+                        .claim()
+                        .message()
+                        .timeLeft(nowNanos)
+                        .filter(Duration::isNegative)
+                        .isPresent()),
+            TransactionPlanner.TOO_LATE,
+            AttemptRoute.NONE);
+      }
       if (site.refusedBy().isPresent() && site.opening == 0) {
         connections.deferWithoutOtherHost(site, cause, nowNanos, outcomes);
       }
@@ -731,8 +744,8 @@ public final class Zone
   public ConnectionAttempt.Listener attemptListener(ZoneConnections.Opening opening) {
     return new ConnectionAttempt.Listener() {
       @Override
-      public Optional<InetAddress> reservedAddress() {
-        return opening.reservedAddress();
+      public Optional<ConnectionAttempt.Reservation> reservation() {
+        return opening.reservation();
       }
 
       @Override

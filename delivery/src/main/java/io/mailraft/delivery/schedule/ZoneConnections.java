@@ -102,7 +102,7 @@ final class ZoneConnections {
     private final SiteSource siteSource;
     private final ConnectionCharge charge;
     private final boolean ahead;
-    private final Optional<InetAddress> reservedAddress;
+    private final Optional<ConnectionAttempt.Reservation> reservation;
     private final ConnectionProtection protection;
     private Optional<ConnectionAttempt> attempt = Optional.empty();
 
@@ -111,7 +111,8 @@ final class ZoneConnections {
       this.protection = protection;
       this.siteSource = siteSource;
       this.charge = charge;
-      this.reservedAddress = charge.address;
+      this.reservation =
+          charge.address.map(address -> new ConnectionAttempt.Reservation(charge.host, address));
       this.ahead = siteSource.blocked();
     }
 
@@ -119,8 +120,8 @@ final class ZoneConnections {
       return siteSource;
     }
 
-    Optional<InetAddress> reservedAddress() {
-      return reservedAddress;
+    Optional<ConnectionAttempt.Reservation> reservation() {
+      return reservation;
     }
 
     /** Called once, when the attempt has ended. */
@@ -425,6 +426,7 @@ final class ZoneConnections {
         && site.domainClaims().stream().anyMatch(domain -> domain.held() > 0)) {
       reviews.at(site, nowNanos + DomainClaimLimiter.REVIEW_NANOS);
     }
+    endIfSilentUnderLimit(site, nowNanos);
     if (silence.isEmpty() || site.connected == 0) {
       return;
     }
@@ -441,6 +443,23 @@ final class ZoneConnections {
                     });
           }
         });
+  }
+
+  /** Ends the transactions of a silent site if other sites wait for the limit of its host. */
+  private void endIfSilentUnderLimit(Site site, long nowNanos) {
+    Duration patience = ConnectionAttempt.HANDSHAKE_PATIENCE;
+    if (site.connected > 0
+        && !site.route().fixed()
+        && site.silentSinceNanos
+            .filter(since -> nowNanos - since >= patience.toNanos())
+            .isPresent()) {
+      transactions.forEach(
+          (pooled, transaction) -> {
+            if (pooled.site() == site && isWantedElsewhere(pooled)) {
+              pooled.connection().execute(() -> transaction.endIfSilent(patience));
+            }
+          });
+    }
   }
 
   /** Starts a connection without mail to a host; empty if this node cannot serve the zone. */

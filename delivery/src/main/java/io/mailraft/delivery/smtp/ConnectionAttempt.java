@@ -47,6 +47,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -129,7 +130,7 @@ public final class ConnectionAttempt {
     boolean useHost(String host, InetAddress address);
 
     /** Returns the address for whose limit the attempt has waited, so that it is tried first. */
-    default Optional<InetAddress> reservedAddress() {
+    default Optional<Reservation> reservation() {
       return Optional.empty();
     }
 
@@ -215,6 +216,9 @@ public final class ConnectionAttempt {
     }
   }
 
+  /** An address of a host, under whose limit an attempt is counted from its start. */
+  public record Reservation(String host, InetAddress address) {}
+
   /** Why a host is not used. */
   private record Reason(SmtpReply reply, String host) {}
 
@@ -244,6 +248,7 @@ public final class ConnectionAttempt {
   private final ArrayDeque<TlsFailure> tlsFailures = new ArrayDeque<>();
   private final ArrayDeque<SlowHost> slowHosts = new ArrayDeque<>();
   private final ArrayDeque<InetAddress> untried = new ArrayDeque<>();
+  private final Set<InetSocketAddress> triedBriefly = new HashSet<>();
   private volatile Progress progress;
   private String hostName = "";
   private TlsPolicy policy = new TlsPolicy(TlsPolicy.Use.NEVER, CertificateCheck.NONE, "");
@@ -267,6 +272,7 @@ public final class ConnectionAttempt {
   private boolean over;
   private boolean triesSlowHosts;
   private boolean delayed;
+  private boolean hasMetLimit;
   private Optional<Channel> channel = Optional.empty();
   private Optional<SmtpConnection> connection = Optional.empty();
   private boolean unbound;
@@ -326,7 +332,10 @@ public final class ConnectionAttempt {
     this.listener = listener;
     List<Route.Host> order = new ArrayList<>(site.hosts());
     Collections.shuffle(order, ThreadLocalRandom.current());
-    order.sort(Comparator.comparingInt(Route.Host::preference));
+    String reserved = listener.reservation().map(Reservation::host).orElse("");
+    order.sort(
+        Comparator.comparingInt(Route.Host::preference)
+            .thenComparing(host -> !host.name().equals(reserved)));
     this.hosts = new ArrayDeque<>(order);
   }
 
@@ -358,7 +367,7 @@ public final class ConnectionAttempt {
   }
 
   private boolean hasOtherAddress() {
-    return !untried.isEmpty() || !hosts.isEmpty();
+    return !untried.isEmpty() || !hosts.isEmpty() || !slowHosts.isEmpty();
   }
 
   private boolean useHost(String name, InetSocketAddress remote) {
@@ -372,8 +381,11 @@ public final class ConnectionAttempt {
    */
   private void onLimitReached(InetSocketAddress remote, String name) {
     if (!untried.isEmpty()) {
-      hosts.clear();
-      unanswered = true;
+      if (!hasMetLimit) {
+        hasMetLimit = true;
+        untried.add(remote.getAddress()); // If no other address works, the site waits for this one.
+      }
+      tried--;
       nextAddress();
       return;
     }
@@ -642,7 +654,11 @@ public final class ConnectionAttempt {
         usable.addresses().stream()
             .filter(address -> excluded.refused().filter(host -> host.excludes(address)).isEmpty())
             .forEach(untried::add);
-        listener.reservedAddress().filter(untried::remove).ifPresent(untried::addFirst);
+        listener
+            .reservation()
+            .map(Reservation::address)
+            .filter(untried::remove)
+            .ifPresent(untried::addFirst);
       }
       case HostAddressResolver.Result.Unusable unusable -> {
         unsuited |= unusable.unsuited();
@@ -665,6 +681,10 @@ public final class ConnectionAttempt {
   private void nextAddress() {
     handshakeFailure = Optional.empty();
     InetAddress address = untried.poll();
+    if (address == null && hasMetLimit) {
+      connectFailed(Failure.UNANSWERED, reason.orElseGet(this::noHost));
+      return;
+    }
     if (address == null) {
       nextHost();
       return;
@@ -743,7 +763,8 @@ public final class ConnectionAttempt {
     }
     progress = new Progress(text(remote, hostName), false, System.nanoTime());
     ReplyDecoder decoder = new ReplyDecoder();
-    boolean mayFallBack = hasOtherAddress() && proxy.isEmpty();
+    boolean mayFallBack =
+        (hasMetLimit || hasOtherAddress()) && proxy.isEmpty() && triedBriefly.add(remote);
     long timeoutMillis =
         Math.min(
             mayFallBack ? FALLBACK_MILLIS : Integer.MAX_VALUE,

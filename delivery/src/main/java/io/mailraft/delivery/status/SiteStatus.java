@@ -68,7 +68,7 @@ public record SiteStatus(
   }
 
   /**
-   * The site does not work, and claims are deferred at once.
+   * The site does not work, and claims wait for its next probe.
    *
    * @param until time of the next attempt
    * @param reply reply of the site, or this node's own reason

@@ -34,6 +34,11 @@ class SourceHealthTest {
     }
     assertThat(seconds.getFirst()).isBetween(first, 1.1 * first);
     assertThat(seconds.getLast()).isBetween(longest, 1.1 * longest);
+    health.dead(reply, "mx.example", isLast, now);
+    health.probeNow(now);
+    assertThat(health.activePause(now)).isEmpty();
+    health.dead(reply, "mx.example", isLast, now);
+    assertThat(health.activePause(now + (long) (0.9e9 * longest))).isPresent();
     health.works();
     health.dead(reply, "mx.example", isLast, now);
     assertThat(health.activePause(now + (long) (1.2e9 * first))).isEmpty();

@@ -299,7 +299,7 @@ class OperatorCommandsTest {
             run.command(other, "status")
                 .text()
                 .lines()
-                .anyMatch(line -> line.matches("owned .* n1:25 n2:25")));
+                .anyMatch(line -> line.matches("owned .* n1:10 n2:10")));
     assertThat(owned.sources("frozen.example")).isEqualTo(Map.of("127.0.0.14", 200L));
   }
 }

@@ -228,15 +228,17 @@ class ZoneLimitsTest {
     RecordingSink dead = sink("dead");
     dead.script(
         SinkScript.at(SessionStage.CONNECT, SinkAction.replyThenClose("421 4.3.2 Too busy")));
+    long before = dead.connections();
+    long start = System.nanoTime();
     queueSingly("dead.example", 40, "dead");
     String id = run.lastId;
     Await.until(
         ClusterRun.TIMEOUT,
         "it was deferred several times",
         () -> run.why(id).matches("(?s).*: (deferred|queued|claimed), ([5-9]|1[0-9]) attempts.*"));
-    // After three consecutive failures, a node pauses the site for a minute. Each node counts its
-    // own failures.
-    assertThat(dead.connections()).isBetween(1L, 30L);
+    // Each of the three nodes probes the site at most once a second.
+    long seconds = 1 + Duration.ofNanos(System.nanoTime() - start).toSeconds();
+    assertThat(dead.connections() - before).isBetween(1L, 3 * seconds);
     assertThat(run.why(id)).contains("last reply: 421 4.3.2 Too busy");
   }
 

@@ -362,7 +362,7 @@ class ZoneSourcesTest {
                         run.command(node, "status")
                             .text()
                             .lines()
-                            .anyMatch(line -> line.matches("shrinks .* n1:50"))));
+                            .anyMatch(line -> line.matches("shrinks .* n1:20"))));
     for (int n = 0; n < 4; n++) {
       run.queue("shrunk.example", 50, zone("shrinks"));
     }

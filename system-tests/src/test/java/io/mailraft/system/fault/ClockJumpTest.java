@@ -95,7 +95,9 @@ class ClockJumpTest {
                 3,
                 deferringEveryFifth(),
                 options ->
-                    options.withEnvironments(environments).withSettings(ClusterRun.QUICK_RETRY));
+                    options
+                        .withEnvironments(environments)
+                        .withSettings("delivery: { retry: [1s], expireAfter: 2d }\n"));
         LoadClient load = run.load(MESSAGES, 61)) {
       run.awaitProgress(20);
       // By their wall clocks, the age of a message that one node accepts and the other one defers

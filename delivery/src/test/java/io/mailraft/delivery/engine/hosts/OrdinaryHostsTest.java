@@ -3,6 +3,7 @@ package io.mailraft.delivery.engine.hosts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.reach.OtherNodes;
@@ -112,6 +113,33 @@ class OrdinaryHostsTest {
       assertDelivered(rig, dns, 1);
       assertThat(Duration.ofNanos(System.nanoTime() - start))
           .isLessThan(ConnectionAttempt.HANDSHAKE_PATIENCE);
+    }
+  }
+
+  @Test
+  void mail_for_a_busy_address_does_not_wait_for_a_dead_one_of_the_same_host() throws Exception {
+    SinkScript slow =
+        point -> {
+          if (point.stage() == SessionStage.DOT) {
+            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(500));
+          }
+          return SinkAction.PROCEED;
+        };
+    try (FakeDnsServer dns = FakeDnsServer.start();
+        SmtpSink sink = sink(slow);
+        ServerSocket full = new ServerSocket(sink.port(), 1, InetAddress.ofLiteral("127.0.0.11"));
+        Socket _ = new Socket(full.getInetAddress(), sink.port());
+        Socket _ = new Socket(full.getInetAddress(), sink.port());
+        Rig rig =
+            Rig.byMx(sink.port(), dns.port())
+                .connections(1000)
+                .timeout(Duration.ofMinutes(5))
+                .start()) {
+      int domains = 3 * Throttle.RECEIVER_CONNECTIONS;
+      for (int i = 0; i < domains; i++) {
+        dns.address("d" + i + ".example", "127.0.0.11");
+      }
+      assertDelivered(rig, dns, domains);
     }
   }
 }

@@ -22,6 +22,9 @@ public record DeliveryAge(ExpiryClock clock, SuspendedTargets targets, long nowM
   /** Time without a check for expired deliveries that is an outage with any settings. */
   public static final Duration OUTAGE_MAX = Duration.ofMinutes(30);
 
+  /** Without a limit, mail whose site is suspended after each attempt would never expire. */
+  private static final Duration PAUSES_MAX = Duration.ofDays(30);
+
   /** Returns the log time at which a message was stored or was to be sent, whichever is later. */
   public static long startMillis(StoredMessage message) {
     return Math.max(message.getStampMillis(), message.getEnvelope().getSendAtMillis());
@@ -46,11 +49,13 @@ public record DeliveryAge(ExpiryClock clock, SuspendedTargets targets, long nowM
                 targets.endedMillis(Kind.ACCOUNT, Flows.of(row).sender().userName()))
             .max()
             .orElseThrow();
+    // Before the start if the delivery was rescheduled to an earlier time.
+    long due = Math.max(message.getStampMillis(), sendAtMillis(row, message.getEnvelope()));
     if (row.getAttempts() == 0) {
-      // Negative if the delivery was rescheduled to an earlier time.
-      long due = Math.max(message.getStampMillis(), sendAtMillis(row, message.getEnvelope()));
       return Math.max(due, resumed) - start;
     }
-    return row.getUncountedMillis() + Math.max(0, resumed - row.getLastMillis());
+    // The last pause is left out in full, so that an attempt follows it.
+    long earlier = Math.min(row.getUncountedMillis(), due - start + PAUSES_MAX.toMillis());
+    return earlier + Math.max(0, resumed - row.getLastMillis());
   }
 }

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 
 /**
  * Start of the time that counts towards the expiry of queued deliveries, by the clock of the log.
- * The waiting time starts again when a suspended zone is resumed, and after an outage, because the
- * deliveries could not be attempted before.
+ * It is the end of the last suspension of the zone, or of the last outage, because the deliveries
+ * could not be attempted before.
  *
  * <p>The apply thread writes; any thread can read.
  */

@@ -40,6 +40,13 @@ class DeliveryAgeTest {
   }
 
   @Test
+  void earlier_pauses_extend_the_life_of_mail_by_at_most_30_days() {
+    long days = TimeUnit.DAYS.toMillis(36);
+    assertThat(age(days, attemptedAfter(days).setUncountedMillis(days)))
+        .isEqualTo(TimeUnit.DAYS.toMillis(6));
+  }
+
+  @Test
   void a_rescheduled_delivery_ages_from_its_own_time() {
     assertThat(age(1000, StoredDelivery.newBuilder().setSendAtMillis(START + 900))).isEqualTo(100);
   }
