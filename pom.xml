@@ -21,10 +21,11 @@
     <module>harness</module>
     <module>build-tests</module>
     <module>api-proto</module>
+    <module>testkit</module>
+    <module>runtime</module>
     <module>config</module>
     <module>router</module>
     <module>plugin-api</module>
-    <module>testkit</module>
     <module>mail</module>
     <module>patched-ratis</module>
     <module>queue-raft</module>
@@ -172,6 +173,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-api-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-runtime</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

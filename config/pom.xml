@@ -13,6 +13,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-runtime</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
     </dependency>

@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-runtime</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-config</artifactId>
     </dependency>
     <dependency>
@@ -39,10 +43,6 @@
     <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-delivery</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>

@@ -25,9 +25,9 @@ import io.mailraft.api.admin.TestRewritingResponse;
 import io.mailraft.api.admin.TestScriptRequest;
 import io.mailraft.api.admin.TestScriptResponse;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.router.Router;
+import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.auth.Authenticator;
 import java.util.function.Supplier;
 

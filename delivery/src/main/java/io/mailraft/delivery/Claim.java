@@ -1,6 +1,6 @@
 package io.mailraft.delivery;
 
-import io.mailraft.config.flow.Flow;
+import io.mailraft.runtime.flow.Flow;
 import java.time.Duration;
 import java.util.Optional;
 

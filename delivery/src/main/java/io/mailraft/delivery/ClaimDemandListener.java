@@ -15,7 +15,7 @@ public interface ClaimDemandListener {
    * Limits the claims of a domain because it is throttled, slow or unreachable, so that its claims
    * do not fill the zone's window.
    *
-   * @param sender only the claims of this sender, as {@link io.mailraft.config.flow.Sender#text};
+   * @param sender only the claims of this sender, as {@link io.mailraft.runtime.flow.Sender#text};
    *     empty for those of all other senders
    * @param claims maximum number of claims that the engine can use now, 0 or more
    */

@@ -1,7 +1,7 @@
 package io.mailraft.delivery;
 
-import io.mailraft.delivery.compute.Computation;
-import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.runtime.task.Computation;
+import io.mailraft.runtime.task.ComputePool;
 import java.io.IOException;
 
 /** Runner of the computations on the content of claimed messages (I13). */

@@ -1,5 +1,6 @@
 package io.mailraft.delivery;
 
+import io.mailraft.mail.dkim.SigningPermission;
 import io.mailraft.mail.mime.BodyProperties;
 import java.time.Duration;
 import java.util.List;

@@ -16,10 +16,10 @@ import io.mailraft.ingress.http.v1.V1Api;
 import io.mailraft.ingress.http.v1.events.EventsApi;
 import io.mailraft.ingress.http.zonemta.ZoneMtaApi;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.queue.Queue;
+import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.security.auth.AccessControl;
 import java.util.function.UnaryOperator;
 

@@ -1,6 +1,6 @@
 package io.mailraft.mail;
 
-import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -1,7 +1,7 @@
 package io.mailraft.node;
 
-import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.queue.recovery.StoppedQueue;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;

@@ -31,7 +31,6 @@ import io.mailraft.delivery.engine.OverloadDetector;
 import io.mailraft.delivery.engine.QueueConnection;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.reply.ShippedRules;
-import io.mailraft.delivery.tls.Authorities;
 import io.mailraft.feedback.FeedbackModule;
 import io.mailraft.feedback.report.EnvelopeSenders;
 import io.mailraft.feedback.report.SignedReturnPaths;
@@ -62,8 +61,9 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.submit.MessageSubmission;
-import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.Router;
+import io.mailraft.runtime.task.PeriodicTasks;
+import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.Authenticator;
@@ -204,7 +204,8 @@ public final class Node implements AutoCloseable {
     this.clusterLog = new ClusterLog(context.node(), queue);
     MessageSubmission metered =
         new MeteredUploads(
-            new LimitedSubmission(queue, new OverloadDetector(delivery), queue::weight, metrics),
+            new LimitedSubmission(
+                queue, new OverloadDetector(delivery)::detect, queue::weight, metrics),
             nodeMetrics::accepted,
             clusterLog.acceptance()::onRefused,
             System::nanoTime);

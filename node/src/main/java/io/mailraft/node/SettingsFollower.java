@@ -8,7 +8,7 @@ import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.FileWatcher;
 import java.io.IOException;
 import java.util.List;

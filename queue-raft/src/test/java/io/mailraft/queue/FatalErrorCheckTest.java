@@ -2,7 +2,7 @@ package io.mailraft.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;

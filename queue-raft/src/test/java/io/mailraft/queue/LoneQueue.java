@@ -12,7 +12,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.statistics.StatisticsCollector;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -18,7 +18,7 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.RaftInvariants;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.submit.Upload;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;

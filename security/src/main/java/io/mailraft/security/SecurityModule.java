@@ -6,7 +6,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.dkim.DkimKeySelector;
 import io.mailraft.security.dkim.DkimKeys;
 import io.mailraft.security.dkim.DkimTasks;

@@ -3,9 +3,9 @@ package io.mailraft.admin.check;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.common.primitives.Bytes;
-import io.mailraft.delivery.dkim.BodyHash;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.mail.dkim.BodyHash;
 import io.mailraft.mail.header.HeaderFields;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import com.github.difflib.patch.ChangeDelta;
 import com.github.difflib.patch.Chunk;
 import com.github.difflib.patch.Patch;
 import com.google.common.base.Splitter;
-import io.mailraft.delivery.compute.ComputePool;
+import io.mailraft.runtime.task.ComputePool;
 import java.util.List;
 
 /**

@@ -3,7 +3,7 @@ package io.mailraft.admin.http;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpStatusException;
-import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.util.function.Consumer;
 
 /**

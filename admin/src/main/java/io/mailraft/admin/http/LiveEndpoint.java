@@ -14,7 +14,7 @@ import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.json.JsonMessages;
 import io.mailraft.mail.InputException;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStream;

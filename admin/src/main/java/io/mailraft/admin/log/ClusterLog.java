@@ -1,7 +1,7 @@
 package io.mailraft.admin.log;
 
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -7,7 +7,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.statistics.Property;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;

@@ -26,7 +26,7 @@ import io.mailraft.ingress.http.connection.Disconnect;
 import io.mailraft.ingress.http.connection.FramingCheck;
 import io.mailraft.ingress.http.connection.OpenResponseLimit;
 import io.mailraft.ingress.http.connection.ReadTurns;
-import io.mailraft.queue.peer.UnauthenticatedConnections;
+import io.mailraft.runtime.limit.UnauthenticatedConnections;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.channel.Channel;
 import java.net.SocketAddress;

@@ -3,7 +3,7 @@ package io.mailraft.admin.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mailraft.api.AdminTokenFiles;
-import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

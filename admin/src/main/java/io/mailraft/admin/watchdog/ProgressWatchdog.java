@@ -1,7 +1,7 @@
 package io.mailraft.admin.watchdog;
 
-import io.mailraft.delivery.compute.ComputePool;
-import io.mailraft.delivery.compute.RunawayThreads;
+import io.mailraft.runtime.task.ComputePool;
+import io.mailraft.runtime.task.RunawayThreads;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.lang.management.ManagementFactory;

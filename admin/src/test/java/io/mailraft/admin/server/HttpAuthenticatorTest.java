@@ -16,7 +16,7 @@ import io.mailraft.harness.Prerequisite;
 import io.mailraft.policy.hook.HookLogins;
 import io.mailraft.policy.hook.ZoneMtaHooks;
 import io.mailraft.policy.http.HookServer;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.Authenticator;

@@ -2,6 +2,7 @@ package io.mailraft.config.node;
 
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

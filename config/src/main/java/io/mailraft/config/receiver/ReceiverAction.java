@@ -1,7 +1,7 @@
 package io.mailraft.config.receiver;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.value.Rate;
+import io.mailraft.runtime.flow.Sender;
 import java.util.Optional;
 
 /**

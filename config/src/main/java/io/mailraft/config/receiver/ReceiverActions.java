@@ -1,9 +1,9 @@
 package io.mailraft.config.receiver;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.value.SitePattern;
+import io.mailraft.runtime.flow.Sender;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.mailraft.config.zone;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
@@ -13,6 +12,7 @@ import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.EnumNames;
 import io.mailraft.config.value.SitePattern;
+import io.mailraft.runtime.flow.Sender;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

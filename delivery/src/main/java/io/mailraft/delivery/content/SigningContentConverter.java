@@ -7,6 +7,7 @@ import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageContentReader.OpenContent;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.mail.dkim.BodyScanner;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.mime.BodyLimits;
 import io.mailraft.mail.mime.BodyProperties;

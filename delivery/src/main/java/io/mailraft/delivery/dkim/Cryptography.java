@@ -1,6 +1,6 @@
 package io.mailraft.delivery.dkim;
 
-import io.mailraft.delivery.tls.NativeCryptography;
+import io.mailraft.runtime.tls.NativeCryptography;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;

@@ -2,6 +2,7 @@ package io.mailraft.delivery.dkim;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.mailraft.mail.dkim.BodyHash;
 import io.mailraft.mail.header.HeaderFields;
 import java.io.ByteArrayOutputStream;
 import java.security.GeneralSecurityException;

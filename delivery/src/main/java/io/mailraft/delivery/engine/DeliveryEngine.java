@@ -1,8 +1,6 @@
 package io.mailraft.delivery.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.zone.ZoneConfig;
@@ -50,6 +48,8 @@ import io.mailraft.delivery.tls.TlsContexts;
 import io.mailraft.delivery.tls.TlsPolicyResolver;
 import io.mailraft.delivery.trace.ConversationTracer;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.engine;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.mailraft.runtime.task.Overload;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -22,16 +23,6 @@ public final class OverloadDetector {
   private final DeliveryEngine delivery;
   private CompletableFuture<Long> taskEnd;
   private long taskStartNanos = System.nanoTime();
-
-  /** Effects of a shortage. */
-  public enum Overload {
-    /** No delivery is affected. */
-    NONE,
-    /** Less mail leaves than the node could deliver. */
-    SLOWS_DELIVERY,
-    /** Mail with the priority high is late. */
-    DELAYS_URGENT_MAIL
-  }
 
   public OverloadDetector(DeliveryEngine delivery) {
     this.delivery = delivery;

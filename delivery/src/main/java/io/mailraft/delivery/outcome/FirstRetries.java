@@ -3,8 +3,8 @@ package io.mailraft.delivery.outcome;
 import com.google.common.collect.Comparators;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.runtime.flow.Priority;
 import java.time.Duration;
 
 /** Exceptions to the retry schedule. They concern only the first three retries. */

@@ -1,8 +1,8 @@
 package io.mailraft.delivery.reply;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Sender;
 import java.util.List;
 import java.util.Optional;
 

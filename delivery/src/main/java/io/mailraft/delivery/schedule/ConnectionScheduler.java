@@ -1,9 +1,9 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.flow.FairQueue;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.Turns;
+import io.mailraft.runtime.flow.FairQueue;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

@@ -1,12 +1,12 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
 import io.mailraft.delivery.schedule.claim.LimitedDomainMemory;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Sender;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -1,7 +1,5 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverPolicy;
 import io.mailraft.config.receiver.ReceiverSettings;
@@ -18,6 +16,8 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

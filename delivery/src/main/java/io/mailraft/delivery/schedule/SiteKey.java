@@ -1,11 +1,11 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverPolicy;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.smtp.RefusingHost;
+import io.mailraft.runtime.flow.Sender;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,7 +1,5 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -22,6 +20,8 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.InstantSource;

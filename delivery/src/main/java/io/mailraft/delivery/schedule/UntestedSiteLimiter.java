@@ -2,10 +2,10 @@ package io.mailraft.delivery.schedule;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Flow;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,6 @@
 package io.mailraft.delivery.schedule;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyAction;
@@ -37,6 +36,7 @@ import io.mailraft.delivery.status.SiteReport;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Sender;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.flow.Priority;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZoneConfig;
@@ -26,6 +25,7 @@ import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.delivery.smtp.TlsHistory;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.flow.Priority;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;

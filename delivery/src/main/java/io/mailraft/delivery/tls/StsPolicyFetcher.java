@@ -3,6 +3,7 @@ package io.mailraft.delivery.tls;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.runtime.tls.ChainLimits;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

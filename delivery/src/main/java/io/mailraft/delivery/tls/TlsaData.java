@@ -1,5 +1,6 @@
 package io.mailraft.delivery.tls;
 
+import io.mailraft.runtime.tls.ChainLimits;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.MessageDigest;

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.tls;
 
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.tls.ChainLimits;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
+import io.mailraft.mail.dkim.BodyHash;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.testkit.DkimVerifier;
 import java.io.ByteArrayOutputStream;

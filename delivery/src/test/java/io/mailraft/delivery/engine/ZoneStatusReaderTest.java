@@ -3,7 +3,6 @@ package io.mailraft.delivery.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.receiver.Throttle.Scope;
 import io.mailraft.config.value.HostPort;
@@ -15,6 +14,7 @@ import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.delivery.status.ConnectionUsage;
 import io.mailraft.delivery.status.DomainStatus;
 import io.mailraft.delivery.status.SiteStatus;
+import io.mailraft.runtime.flow.Sender;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;

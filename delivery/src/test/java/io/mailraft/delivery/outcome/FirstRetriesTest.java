@@ -2,8 +2,8 @@ package io.mailraft.delivery.outcome;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.flow.Priority;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.runtime.flow.Priority;
 import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

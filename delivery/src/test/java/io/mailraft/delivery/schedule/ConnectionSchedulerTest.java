@@ -2,9 +2,6 @@ package io.mailraft.delivery.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.flow.Flow;
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.Claim;
@@ -21,6 +18,9 @@ import io.mailraft.delivery.schedule.claim.DomainClaims;
 import io.mailraft.delivery.schedule.claim.OpenClaims;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueues;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.InetAddress;
 import java.time.Duration;

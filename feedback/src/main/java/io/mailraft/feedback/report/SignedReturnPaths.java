@@ -6,7 +6,7 @@ import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretStore;

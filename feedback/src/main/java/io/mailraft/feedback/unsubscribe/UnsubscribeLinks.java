@@ -11,7 +11,7 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretStore;
 import java.time.Duration;

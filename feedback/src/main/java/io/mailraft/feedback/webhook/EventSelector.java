@@ -5,12 +5,12 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.hook.EventFilter;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.query.MessageHistory;
+import io.mailraft.runtime.flow.AccountIds;
 import java.util.List;
 import java.util.Optional;
 

@@ -6,8 +6,8 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.v1.events.EventJson;
-import io.mailraft.policy.json.Json;
 import io.mailraft.queue.model.MessageEvent;
+import io.mailraft.runtime.json.Json;
 
 /** Bounces and complaints in the format of listmonk's bounce API. */
 final class ListmonkBounces {

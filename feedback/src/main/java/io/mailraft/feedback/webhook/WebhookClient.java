@@ -29,7 +29,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
-import io.mailraft.delivery.tls.ChainLimits;
+import io.mailraft.runtime.tls.ChainLimits;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.io.InputStream;

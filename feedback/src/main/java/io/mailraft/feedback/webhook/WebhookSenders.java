@@ -9,7 +9,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.time.Instant;

@@ -11,7 +11,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.compose;
 
-import io.mailraft.mail.spool.Turn;
+import io.mailraft.runtime.task.Turn;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeBodyPart;
 import jakarta.mail.util.StreamProvider;

@@ -1,6 +1,5 @@
 package io.mailraft.ingress.compose;
 
-import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.Mailbox;
@@ -9,6 +8,7 @@ import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderWriter;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.syntax.HeaderEncoder;
+import io.mailraft.runtime.task.ComputePool;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

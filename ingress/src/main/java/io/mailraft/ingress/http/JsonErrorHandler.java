@@ -16,7 +16,7 @@ import io.mailraft.ingress.http.resend.ResendErrors;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.ErrorFormat;
 import io.mailraft.ingress.http.v1.ProblemDetails;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

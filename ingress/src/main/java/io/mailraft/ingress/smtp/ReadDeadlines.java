@@ -1,6 +1,6 @@
 package io.mailraft.ingress.smtp;
 
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.Set;
 

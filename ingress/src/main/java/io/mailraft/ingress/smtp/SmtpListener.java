@@ -4,7 +4,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.ListenerSecurity;
 import java.io.IOException;

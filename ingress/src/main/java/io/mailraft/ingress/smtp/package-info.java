@@ -26,7 +26,7 @@
  *   <li>Only CRLF ends a line, in commands and in content. Content is read to its true end before
  *       the reply, even if the message is refused. So content is never executed as commands.
  *   <li>Memory per session does not depend on the size of its message. The memory of all header
- *       sections and recipients together is limited ({@link io.mailraft.mail.spool.HeapBudget},
+ *       sections and recipients together is limited ({@link io.mailraft.runtime.memory.HeapBudget},
  *       I9).
  * </ul>
  *

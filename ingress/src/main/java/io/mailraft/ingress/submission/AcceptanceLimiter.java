@@ -1,12 +1,12 @@
 package io.mailraft.ingress.submission;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Flow;
-import io.mailraft.config.flow.Priority;
-import io.mailraft.delivery.engine.OverloadDetector.Overload;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.task.Overload;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

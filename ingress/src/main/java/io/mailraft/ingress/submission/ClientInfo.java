@@ -1,11 +1,11 @@
 package io.mailraft.ingress.submission;
 
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.plugin.Client;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
+import io.mailraft.runtime.flow.AccountIds;
 import java.net.InetAddress;
 
 /**

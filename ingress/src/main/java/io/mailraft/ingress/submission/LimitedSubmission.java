@@ -2,8 +2,6 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.flow.Flow;
-import io.mailraft.delivery.engine.OverloadDetector;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
@@ -11,10 +9,13 @@ import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.submit.ForwardingSubmission;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Upload;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.task.Overload;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /** Submissions whose commits pass an {@link AcceptanceLimiter}. */
@@ -26,15 +27,16 @@ public final class LimitedSubmission extends ForwardingSubmission {
   private final ToIntFunction<String> weights;
 
   /**
+   * @param overload returns the effect on delivery, given the duration of a recent commit
    * @param weights returns the weight of an account
    */
   public LimitedSubmission(
       MessageSubmission queue,
-      OverloadDetector detector,
+      Function<Duration, Overload> overload,
       ToIntFunction<String> weights,
       MeterRegistry metrics) {
     super(queue);
-    this.limiter = new AcceptanceLimiter(detector::detect, WAIT_MAX, System::nanoTime);
+    this.limiter = new AcceptanceLimiter(overload, WAIT_MAX, System::nanoTime);
     this.weights = weights;
     Gauge.builder("mailraft.acceptance.waiting", limiter::waiting)
         .description("messages whose acceptance waits because delivery lacks CPU time")

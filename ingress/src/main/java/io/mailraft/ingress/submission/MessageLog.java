@@ -3,14 +3,11 @@ package io.mailraft.ingress.submission;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.node.LogConfig;
-import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.Outcome;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,53 +105,8 @@ public final class MessageLog {
     return String.join(",", zones);
   }
 
-  /** Logs the outcome of an attempt. */
-  public static void attempted(Outcome outcome, Duration took) {
-    if (!LOG.isInfoEnabled()) {
-      return;
-    }
-    Claim claim = outcome.claim();
-    LoggingEventBuilder line =
-        LOG.atInfo()
-            .addKeyValue("id", claim.messageId())
-            .addKeyValue("seq", claim.seq())
-            .addKeyValue("zone", claim.zone())
-            .addKeyValue("domain", claim.domain());
-    line =
-        switch (outcome) {
-          case Outcome.Delivered end -> addRoute(line, claim, end.source(), end.host(), took);
-          case Outcome.Deferred end -> {
-            LoggingEventBuilder deferred =
-                addRoute(line, claim, end.source(), end.host(), took)
-                    .addKeyValue("again", seconds(end.delay()))
-                    .addKeyValue("category", end.category().id());
-            yield end.nextZone().map(zone -> deferred.addKeyValue("next", zone)).orElse(deferred);
-          }
-          case Outcome.Bounced end ->
-              addRoute(line, claim, end.source(), end.host(), took)
-                  .addKeyValue("category", end.category().id());
-          case Outcome.Expired end ->
-              addRoute(line, claim, end.source(), end.host(), took)
-                  .addKeyValue("category", end.category().id());
-          case Outcome.Returned returned -> line;
-        };
-    line.addKeyValue("reply", outcome.reply()).log(word(outcome));
-  }
-
-  private static LoggingEventBuilder addRoute(
-      LoggingEventBuilder line, Claim claim, String source, String host, Duration took) {
-    return line.addKeyValue("attempt", claim.attempts() + 1)
-        .addKeyValue("source", source)
-        .addKeyValue("host", host)
-        .addKeyValue("seconds", seconds(took));
-  }
-
-  private static String word(Outcome outcome) {
-    return outcome.getClass().getSimpleName().toLowerCase(Locale.ROOT);
-  }
-
   /** Returns seconds with millisecond precision. */
-  private static double seconds(Duration took) {
+  public static double seconds(Duration took) {
     return took.toMillis() / 1e3;
   }
 }

@@ -2,7 +2,6 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.KeptField;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.ingress.submission.InvalidContentException.Fault;
 import io.mailraft.mail.header.ParsedHeaders;
@@ -11,6 +10,7 @@ import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.runtime.flow.Priority;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;

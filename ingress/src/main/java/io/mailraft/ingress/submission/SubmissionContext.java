@@ -2,12 +2,12 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.node.SmtpConfig;
-import io.mailraft.config.value.AccountIds;
-import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.memory.HeapBudget;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.stream.Collectors;

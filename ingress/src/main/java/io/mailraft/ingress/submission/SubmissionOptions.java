@@ -1,7 +1,7 @@
 package io.mailraft.ingress.submission;
 
-import io.mailraft.config.flow.Priority;
 import io.mailraft.queue.model.RequestKey;
+import io.mailraft.runtime.flow.Priority;
 import java.util.List;
 import java.util.Optional;
 

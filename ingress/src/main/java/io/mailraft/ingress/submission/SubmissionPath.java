@@ -1,8 +1,8 @@
 package io.mailraft.ingress.submission;
 
-import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.submit.MessageSubmission;
+import io.mailraft.runtime.memory.HeapBudget;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 

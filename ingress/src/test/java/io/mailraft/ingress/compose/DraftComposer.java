@@ -2,10 +2,10 @@ package io.mailraft.ingress.compose;
 
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.address.AddressLimit;
-import io.mailraft.mail.spool.HeapBudget;
-import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.hook.HookLimits;
 import io.mailraft.config.hook.HookLimits.OnError;
-import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.TestChain;
+import io.mailraft.runtime.memory.HeapBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.mailraft.ingress.smtp;
 
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.ingress.submission.ZoneChooser;
-import io.mailraft.queue.task.PeriodicTasks;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,9 +2,9 @@ package io.mailraft.ingress.smtp;
 
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.mail.spool.HeapBudget;
 import io.mailraft.policy.hook.HookChain;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.ListenerSecurity;
 import java.io.IOException;
 import java.time.InstantSource;

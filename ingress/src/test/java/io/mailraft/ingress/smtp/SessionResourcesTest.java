@@ -9,7 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.runtime.memory.HeapBudget;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.mailraft.api.log.Signing;
 import io.mailraft.api.log.SigningScope;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.value.DomainPattern;
-import io.mailraft.delivery.SigningPermission;
+import io.mailraft.mail.dkim.SigningPermission;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.policy.hook.RecipientAddress;

@@ -2,8 +2,8 @@ package io.mailraft.mail.address;
 
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
-import io.mailraft.mail.spool.HeapReservation;
-import io.mailraft.mail.spool.Turn;
+import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.runtime.task.Turn;
 import java.util.Optional;
 
 /**

@@ -1,6 +1,6 @@
 package io.mailraft.mail.spool;
 
-import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;

@@ -1,5 +1,6 @@
 package io.mailraft.mail.spool;
 
+import io.mailraft.runtime.task.Turn;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-/** Temporary files and the heap budget for messages that are being received (I9). */
+/** Temporary files for messages that are being received (I9). */
 @NullMarked
 package io.mailraft.mail.spool;
 

@@ -9,7 +9,6 @@ import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredIncidents;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
@@ -18,7 +17,6 @@ import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
-import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.queue.Queue;
@@ -30,6 +28,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.replica.MessageContent;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.runtime.flow.Flow;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -225,7 +224,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
   @Override
   public void report(Outcome outcome, Duration took) {
     report(outcome);
-    MessageLog.attempted(outcome, took);
+    AttemptLog.attempted(outcome, took);
   }
 
   @Override

@@ -8,7 +8,7 @@ import io.mailraft.delivery.route.MachineAddresses;
 import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.health.FaultCause;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

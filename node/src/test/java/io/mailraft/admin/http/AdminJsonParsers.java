@@ -4,7 +4,7 @@ import com.linecorp.armeria.common.HttpData;
 import io.grpc.protobuf.ProtoUtils;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.ingress.json.JsonMessages;
-import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.runtime.memory.HeapBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 

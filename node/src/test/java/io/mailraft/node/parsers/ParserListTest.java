@@ -22,6 +22,7 @@ class ParserListTest {
   private static final List<String> MODULES =
       List.of(
           "api-proto",
+          "runtime",
           "config",
           "router",
           "mail",

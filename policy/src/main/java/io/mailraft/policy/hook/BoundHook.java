@@ -1,8 +1,8 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.config.hook.HookLimits.OnError;
-import io.mailraft.delivery.compute.ComputePool;
-import io.mailraft.delivery.compute.RunawayException;
+import io.mailraft.runtime.task.ComputePool;
+import io.mailraft.runtime.task.RunawayException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;

@@ -2,13 +2,13 @@ package io.mailraft.policy.hook;
 
 import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.Envelope;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.config.node.LogConfig;
 import io.mailraft.mail.header.SendingZoneHeader;
 import io.mailraft.plugin.Decision;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
+import io.mailraft.runtime.flow.Priority;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;

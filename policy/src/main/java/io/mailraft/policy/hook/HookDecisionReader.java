@@ -2,9 +2,9 @@ package io.mailraft.policy.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.log.DkimChoice;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.mail.smtp.SmtpPath;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.config.hook.HookLimits;
-import io.mailraft.delivery.compute.RunawayException;
-import io.mailraft.delivery.compute.WatchedTask;
+import io.mailraft.runtime.task.RunawayException;
+import io.mailraft.runtime.task.WatchedTask;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;

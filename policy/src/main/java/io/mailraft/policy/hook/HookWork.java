@@ -1,8 +1,8 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.compute.Computation;
-import io.mailraft.delivery.compute.IncidentException;
+import io.mailraft.runtime.task.Computation;
+import io.mailraft.runtime.task.IncidentException;
 
 /**
  * Record of the hooks that are running for deliveries, so that a crash or stall can be attributed.

@@ -18,7 +18,7 @@ import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
 import io.mailraft.policy.http.HookClient;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.http.HttpRequest;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.LoginResult;
 import io.mailraft.plugin.Message;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import com.google.common.collect.Comparators;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.SecretReader;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.mailraft.policy.poison;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import io.mailraft.queue.raft.DurableFiles;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

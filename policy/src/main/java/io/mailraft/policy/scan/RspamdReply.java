@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.config.hook.CheckResult;
 import io.mailraft.config.hook.CheckResult.Kind;
 import io.mailraft.plugin.Decision;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.mailraft.policy.script;
 
 import io.mailraft.config.hook.ScriptConfig;
-import io.mailraft.delivery.compute.ComputePool;
 import io.mailraft.plugin.ConnectHook;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
 import io.mailraft.plugin.RecipientHook;
 import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
+import io.mailraft.runtime.task.ComputePool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -2,9 +2,9 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.Envelope;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.delivery.Claim;
 import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.auth.Authenticator;
 import java.util.List;
 

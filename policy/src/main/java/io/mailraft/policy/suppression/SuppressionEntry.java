@@ -2,7 +2,7 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
-import io.mailraft.config.value.AccountIds;
+import io.mailraft.runtime.flow.AccountIds;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 

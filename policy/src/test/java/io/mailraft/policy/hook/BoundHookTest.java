@@ -3,9 +3,9 @@ package io.mailraft.policy.hook;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.hook.HookLimits.OnError;
-import io.mailraft.delivery.compute.RunawayException;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.runtime.task.RunawayException;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.Optional;
 import java.util.concurrent.Callable;

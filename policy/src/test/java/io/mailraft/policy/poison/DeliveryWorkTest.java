@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Incident;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
 import io.mailraft.delivery.MessageMetadata;
-import io.mailraft.delivery.compute.Computation;
-import io.mailraft.delivery.compute.ComputePool;
-import io.mailraft.delivery.compute.IncidentException;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.task.Computation;
+import io.mailraft.runtime.task.ComputePool;
+import io.mailraft.runtime.task.IncidentException;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;

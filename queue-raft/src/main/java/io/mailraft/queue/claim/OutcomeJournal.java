@@ -1,7 +1,7 @@
 package io.mailraft.queue.claim;
 
 import io.mailraft.api.log.Outcomes;
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;

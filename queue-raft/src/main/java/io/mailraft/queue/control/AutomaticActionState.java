@@ -2,7 +2,6 @@ package io.mailraft.queue.control;
 
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.EntryBackup;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
@@ -10,6 +9,7 @@ import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.receiver.RuleTrigger;
 import io.mailraft.config.value.Rate;
+import io.mailraft.runtime.flow.Sender;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;

@@ -4,7 +4,7 @@ import io.mailraft.api.log.ExpireLease;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.config.quota.Quota;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.config.value.AccountIds;
+import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Locale;

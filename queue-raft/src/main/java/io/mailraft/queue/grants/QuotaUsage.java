@@ -1,9 +1,9 @@
 package io.mailraft.queue.grants;
 
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.grants.QuotaTable.Row;
+import io.mailraft.runtime.flow.AccountIds;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -4,9 +4,9 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.config.flow.Flow;
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 
 /** Conversions between flows and their stored forms. */
 public final class Flows {

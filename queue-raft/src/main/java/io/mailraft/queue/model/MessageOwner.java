@@ -1,7 +1,7 @@
 package io.mailraft.queue.model;
 
 import io.mailraft.api.log.Envelope;
-import io.mailraft.config.value.AccountIds;
+import io.mailraft.runtime.flow.AccountIds;
 import java.util.Optional;
 
 /**

@@ -5,7 +5,7 @@ import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.config.flow.Priority;
+import io.mailraft.runtime.flow.Priority;
 import java.util.Optional;
 
 /**

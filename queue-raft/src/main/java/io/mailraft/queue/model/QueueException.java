@@ -1,7 +1,7 @@
 package io.mailraft.queue.model;
 
 import io.mailraft.queue.grants.OverQuotaException;
-import io.mailraft.queue.task.TemporaryFailure;
+import io.mailraft.runtime.task.TemporaryFailure;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -5,10 +5,10 @@ import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.AutomaticActionState;
+import io.mailraft.runtime.flow.Sender;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,14 +1,14 @@
 package io.mailraft.queue.query;
 
 import io.mailraft.api.stored.StoredCounter;
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.shard.ShardReader;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.Pace;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Flow;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

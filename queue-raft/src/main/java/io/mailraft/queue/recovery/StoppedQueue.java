@@ -11,7 +11,7 @@ import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.row.DeliveryCounts;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

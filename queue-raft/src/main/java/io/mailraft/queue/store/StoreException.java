@@ -1,6 +1,6 @@
 package io.mailraft.queue.store;
 
-import io.mailraft.queue.task.TemporaryFailure;
+import io.mailraft.runtime.task.TemporaryFailure;
 
 /** Thrown if a database cannot be read or written. The replica stops and keeps its files. */
 public class StoreException extends RuntimeException implements TemporaryFailure {

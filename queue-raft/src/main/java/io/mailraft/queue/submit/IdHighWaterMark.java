@@ -1,6 +1,6 @@
 package io.mailraft.queue.submit;
 
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.mailraft.queue.traffic;
 
 import io.mailraft.api.local.SavedTraffic;
-import io.mailraft.queue.store.SmallFile;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -16,7 +16,7 @@ import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

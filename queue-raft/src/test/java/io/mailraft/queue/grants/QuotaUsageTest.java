@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.config.value.AccountIds;
+import io.mailraft.runtime.flow.AccountIds;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

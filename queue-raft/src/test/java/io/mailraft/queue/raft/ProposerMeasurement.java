@@ -1,6 +1,7 @@
 package io.mailraft.queue.raft;
 
 import io.mailraft.api.log.Record;
+import io.mailraft.runtime.file.DurableFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -11,7 +11,7 @@ import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.FreePorts;
 import java.io.IOException;

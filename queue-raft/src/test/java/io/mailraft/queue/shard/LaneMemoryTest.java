@@ -16,7 +16,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -25,7 +25,7 @@ import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;

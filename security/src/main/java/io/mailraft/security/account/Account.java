@@ -2,7 +2,7 @@ package io.mailraft.security.account;
 
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.config.value.AccountIds;
+import io.mailraft.runtime.flow.AccountIds;
 import io.netty.util.AttributeKey;
 import java.util.Optional;
 import java.util.Set;

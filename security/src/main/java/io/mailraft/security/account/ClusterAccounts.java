@@ -2,12 +2,12 @@ package io.mailraft.security.account;
 
 import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.api.log.EntryBackup;
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.runtime.flow.AccountIds;
 import java.security.MessageDigest;
 import java.util.Comparator;
 import java.util.HashMap;

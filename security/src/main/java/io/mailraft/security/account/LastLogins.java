@@ -7,7 +7,7 @@ import io.mailraft.api.log.EntryChange;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.mailraft.security.account;
 
 import io.mailraft.api.admin.AccountInfo;
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Priority;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Priority;
 import java.util.Optional;
 
 /**

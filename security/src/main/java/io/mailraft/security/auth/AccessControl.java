@@ -3,7 +3,7 @@ package io.mailraft.security.auth;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.LastLogins;

@@ -6,7 +6,7 @@ import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.config.value.AccountIds;
+import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ApiKey;
 import io.mailraft.security.account.ClusterAccount;

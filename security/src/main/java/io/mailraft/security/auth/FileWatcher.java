@@ -1,6 +1,6 @@
 package io.mailraft.security.auth;
 
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

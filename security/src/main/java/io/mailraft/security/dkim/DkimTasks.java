@@ -4,7 +4,7 @@ import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.mailraft.security.join;
 
 import io.mailraft.config.node.PeerCertificateFiles;
-import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.security.PrivateKey;

@@ -1,6 +1,6 @@
 package io.mailraft.security.join;
 
-import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;

@@ -7,7 +7,7 @@ import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.api.secrets.WrappedKey;
-import io.mailraft.config.node.PrivateFiles;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.mailraft.security.auth;
 
 import io.mailraft.config.node.AccessConfig;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;

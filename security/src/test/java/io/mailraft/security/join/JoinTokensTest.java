@@ -17,7 +17,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.mailraft.testkit.cluster.Await;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.PeerCertificateFiles;
-import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
+import io.mailraft.runtime.file.PrivateFiles;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;

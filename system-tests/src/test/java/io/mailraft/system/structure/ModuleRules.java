@@ -35,6 +35,7 @@ final class ModuleRules {
   /** Modules of the server, lowest first. */
   private static final List<String> SERVER =
       List.of(
+          "runtime",
           "api",
           "plugin",
           "config",
@@ -53,19 +54,21 @@ final class ModuleRules {
       List.of(
           new Imports("api", List.of(), "formats must not depend on other modules"),
           new Imports("plugin", List.of(), "plugins must not depend on the rest of the program"),
-          new Imports("config", List.of(), "settings are read without the rest of the program"),
+          new Imports("runtime", List.of(), "all modules can use it"),
+          new Imports(
+              "config", List.of("runtime"), "settings are read without the rest of the program"),
           new Imports("router", List.of("config"), "the router has only pure functions"),
           new Imports(
               "mail",
-              List.of("config", "router", "plugin"),
+              List.of("runtime", "config", "router", "plugin"),
               "the syntax of mail needs no connections and no queue"),
           new Imports(
               "queue",
-              List.of("config", "api"),
+              List.of("runtime", "config", "api"),
               "the queue replicates mail; it does not route or deliver it"),
           new Imports(
               "delivery",
-              List.of("config", "router", "mail"),
+              List.of("runtime", "config", "router", "mail"),
               "delivery declares the interfaces that it needs, and is tested without the queue"),
           new Imports("testkit", List.of("api"), "test clusters use the public API only"),
           new Imports(
@@ -78,7 +81,7 @@ final class ModuleRules {
           Imports.ofServer("node", "the server does not need the command line"),
           new Imports(
               "ops",
-              List.of("api", "config", "testkit"),
+              List.of("runtime", "api", "config", "testkit"),
               "commands use the public API, and find it by a node's settings; the demo uses the"
                   + " test clusters"));
 

@@ -294,7 +294,7 @@ public enum SeededBug {
     }
 
     static void returnNoSender(CodeBuilder code) {
-      ClassDesc sender = ClassDesc.of("io.mailraft.config.flow.Sender");
+      ClassDesc sender = ClassDesc.of("io.mailraft.runtime.flow.Sender");
       code.getstatic(sender, "NONE", sender).areturn();
     }
 

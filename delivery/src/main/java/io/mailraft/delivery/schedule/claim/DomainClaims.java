@@ -1,8 +1,8 @@
 package io.mailraft.delivery.schedule.claim;
 
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.delivery.route.Route;
+import io.mailraft.runtime.flow.Sender;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

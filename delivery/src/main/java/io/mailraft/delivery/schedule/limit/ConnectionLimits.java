@@ -1,8 +1,8 @@
 package io.mailraft.delivery.schedule.limit;
 
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.delivery.Claim;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Priority;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

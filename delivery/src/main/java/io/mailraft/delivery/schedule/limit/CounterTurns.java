@@ -1,9 +1,9 @@
 package io.mailraft.delivery.schedule.limit;
 
-import io.mailraft.config.flow.FairQueue;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SendPermits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue.Entry;
+import io.mailraft.runtime.flow.FairQueue;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.mailraft.delivery.schedule.limit;
 
-import io.mailraft.config.flow.FairQueue;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.runtime.flow.FairQueue;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;

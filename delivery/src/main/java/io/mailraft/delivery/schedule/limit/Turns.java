@@ -1,8 +1,8 @@
 package io.mailraft.delivery.schedule.limit;
 
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.delivery.Claim;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Flow;
 import java.util.List;
 
 /** Turns of sites for permits and connections. */

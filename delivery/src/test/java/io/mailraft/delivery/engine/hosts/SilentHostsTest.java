@@ -2,15 +2,15 @@ package io.mailraft.delivery.engine.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.config.flow.Flow;
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;

@@ -9,7 +9,7 @@ import io.mailraft.ingress.http.v1.BatchResponse;
 import io.mailraft.ingress.http.v1.MessageSubmitter;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.SpoolFile;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

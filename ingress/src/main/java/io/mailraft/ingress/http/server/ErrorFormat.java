@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.server;
 
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

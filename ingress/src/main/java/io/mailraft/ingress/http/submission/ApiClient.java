@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.submission;
 
-import io.mailraft.config.value.AccountIds;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -9,6 +8,7 @@ import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.account.Account;
 import java.net.InetAddress;
 import java.util.Optional;

@@ -5,8 +5,8 @@ import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.address.AddressLimit;
-import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 import java.util.Optional;
 

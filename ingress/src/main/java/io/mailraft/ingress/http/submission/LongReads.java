@@ -3,8 +3,8 @@ package io.mailraft.ingress.http.submission;
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
-import io.mailraft.mail.spool.Turn;
 import io.mailraft.queue.query.ReadMeter;
+import io.mailraft.runtime.task.Turn;
 import java.util.concurrent.Semaphore;
 
 /**

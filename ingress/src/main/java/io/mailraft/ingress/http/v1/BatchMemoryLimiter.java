@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.v1;
 
-import io.mailraft.mail.spool.HeapBudget;
-import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 

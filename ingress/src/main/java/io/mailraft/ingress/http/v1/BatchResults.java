@@ -5,7 +5,7 @@ import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.spool.SpoolFile;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

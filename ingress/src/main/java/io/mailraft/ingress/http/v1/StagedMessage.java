@@ -2,7 +2,6 @@ package io.mailraft.ingress.http.v1;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
@@ -10,6 +9,7 @@ import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.submit.ForwardingSubmission;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Upload;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.mail.InputException;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Locale;

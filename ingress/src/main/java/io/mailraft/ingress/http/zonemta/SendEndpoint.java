@@ -11,10 +11,10 @@ import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.address.AddressLimit;
-import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 
 /** POST /send: submits a message in JSON. */

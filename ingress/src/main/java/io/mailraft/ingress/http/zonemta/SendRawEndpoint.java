@@ -15,8 +15,8 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.smtp.DsnOptions;
-import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 import java.util.Optional;
 

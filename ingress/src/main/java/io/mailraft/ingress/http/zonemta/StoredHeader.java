@@ -3,9 +3,9 @@ package io.mailraft.ingress.http.zonemta;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
-import io.mailraft.mail.spool.HeapReservation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.MessageContent;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 

@@ -5,7 +5,7 @@ import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.mail.address.Mailbox;
-import io.mailraft.policy.json.Json;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.util.List;
 

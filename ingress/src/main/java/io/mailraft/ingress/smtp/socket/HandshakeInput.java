@@ -1,6 +1,6 @@
 package io.mailraft.ingress.smtp.socket;
 
-import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.smtp.socket;
 
-import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.security.auth.TlsIdentity;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.smtp.socket;
 
-import io.mailraft.delivery.tls.NativeCryptography;
+import io.mailraft.runtime.tls.NativeCryptography;
 import io.mailraft.security.auth.TlsIdentity;
 import java.io.Closeable;
 import java.io.IOException;

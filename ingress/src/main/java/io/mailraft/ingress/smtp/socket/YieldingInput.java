@@ -1,6 +1,6 @@
 package io.mailraft.ingress.smtp.socket;
 
-import io.mailraft.mail.spool.Turn;
+import io.mailraft.runtime.task.Turn;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

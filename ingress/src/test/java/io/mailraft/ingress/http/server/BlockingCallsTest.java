@@ -7,7 +7,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.mail.spool.HeapBudget;
+import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@ package io.mailraft.ingress.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.mail.spool.HeapReservation;
+import io.mailraft.runtime.memory.HeapReservation;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

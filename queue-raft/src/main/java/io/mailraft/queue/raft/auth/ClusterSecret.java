@@ -2,8 +2,8 @@ package io.mailraft.queue.raft.auth;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

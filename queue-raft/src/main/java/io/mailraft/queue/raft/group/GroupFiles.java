@@ -1,9 +1,9 @@
 package io.mailraft.queue.raft.group;
 
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.ratis.IncomingSnapshots;
 import io.mailraft.queue.store.Store;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,5 @@
 package io.mailraft.queue.raft.group;
 
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.RocksMemory;
@@ -9,6 +8,7 @@ import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.StoreClosedException;
 import io.mailraft.queue.store.StoreMemory;
 import io.mailraft.queue.store.Table;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,6 @@ package io.mailraft.queue.raft.host;
 
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Record;
-import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.group.CommittedIndexFile;
@@ -18,6 +17,7 @@ import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.RocksMemory;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import com.google.common.base.Stopwatch;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.raft.ratis.PeerConnections;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.function.Supplier;

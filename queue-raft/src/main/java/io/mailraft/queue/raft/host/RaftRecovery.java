@@ -1,7 +1,6 @@
 package io.mailraft.queue.raft.host;
 
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.CurrentMembers;
@@ -12,6 +11,7 @@ import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.RocksMemory;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.mailraft.queue.raft.host;
 
-import io.mailraft.config.node.PrivateFiles;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.auth.ClusterSecret;
@@ -12,7 +11,8 @@ import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.raft.member.StorageReplacement;
 import io.mailraft.queue.store.StoreException;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

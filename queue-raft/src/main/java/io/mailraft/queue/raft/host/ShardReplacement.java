@@ -2,7 +2,6 @@ package io.mailraft.queue.raft.host;
 
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.ApplyException;
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.MemberList;
@@ -10,6 +9,7 @@ import io.mailraft.queue.raft.member.RecoveredShard;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

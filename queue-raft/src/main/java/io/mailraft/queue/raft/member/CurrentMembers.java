@@ -5,7 +5,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mailraft.api.Baseline;
 import io.mailraft.api.member.Storage;
-import io.mailraft.config.node.PrivateFiles;
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
+import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.mailraft.queue.raft.member;
 
-import io.mailraft.config.node.PrivateFiles;
-import io.mailraft.queue.raft.DurableFiles;
+import io.mailraft.runtime.file.DurableFiles;
+import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

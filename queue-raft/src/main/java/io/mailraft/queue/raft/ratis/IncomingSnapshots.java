@@ -1,6 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
-import io.mailraft.queue.raft.DurableFiles;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;

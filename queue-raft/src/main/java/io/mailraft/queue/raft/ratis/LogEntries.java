@@ -1,6 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;

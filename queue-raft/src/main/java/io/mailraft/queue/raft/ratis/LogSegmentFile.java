@@ -2,7 +2,7 @@ package io.mailraft.queue.raft.ratis;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.queue.raft.DurableFiles;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.mailraft.queue.raft.ratis;
 
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
-import io.mailraft.queue.peer.UnauthenticatedConnections;
+import io.mailraft.runtime.limit.UnauthenticatedConnections;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;

@@ -5,9 +5,9 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.queue.store.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
+import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard.claim;
 
-import io.mailraft.config.flow.FairQueue;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.flow.Flow;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

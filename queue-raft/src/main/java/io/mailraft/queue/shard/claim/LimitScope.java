@@ -6,7 +6,7 @@ import io.mailraft.queue.shard.row.Lane;
 /**
  * Lanes whose claims a node limits together.
  *
- * @param sender only the lanes of this sender, as {@link io.mailraft.config.flow.Sender#text};
+ * @param sender only the lanes of this sender, as {@link io.mailraft.runtime.flow.Sender#text};
  *     empty: those of all other senders
  */
 public record LimitScope(String zone, String domain, String sender)

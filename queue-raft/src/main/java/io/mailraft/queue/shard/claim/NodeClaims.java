@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard.claim;
 
 import io.mailraft.api.link.DomainLimit;
-import io.mailraft.config.flow.Priority;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.runtime.flow.Priority;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

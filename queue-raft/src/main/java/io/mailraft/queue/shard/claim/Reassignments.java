@@ -1,9 +1,9 @@
 package io.mailraft.queue.shard.claim;
 
 import io.mailraft.api.log.Others;
-import io.mailraft.config.flow.FairQueue;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.runtime.flow.FairQueue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

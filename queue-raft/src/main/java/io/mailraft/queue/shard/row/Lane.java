@@ -4,8 +4,8 @@ import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.model.Flows;
+import io.mailraft.runtime.flow.Flow;
 
 /**
  * Deliveries of one flow from one zone to one recipient domain.

@@ -2,10 +2,10 @@ package io.mailraft.queue.shard.row;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.NotificationRef;
-import io.mailraft.config.flow.Flow;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.store.Table;
 import io.mailraft.queue.store.Table.Removal;
+import io.mailraft.runtime.flow.Flow;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -3,7 +3,6 @@ package io.mailraft.queue.raft.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.LedgerStateMachine;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
@@ -12,6 +11,7 @@ import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.RocksStore;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
+import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.testkit.FatalErrors;
 import java.io.IOException;
 import java.nio.file.Files;

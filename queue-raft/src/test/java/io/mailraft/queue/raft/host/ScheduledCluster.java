@@ -20,7 +20,7 @@ import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.store.StoreException;
-import io.mailraft.queue.task.PeriodicTasks;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

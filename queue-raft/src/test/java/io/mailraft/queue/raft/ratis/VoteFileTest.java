@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.queue.raft.DurableFiles;
 import io.mailraft.queue.raft.SnapshotsTest;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.testkit.FatalErrors;
 import java.io.IOException;
 import java.nio.file.Files;

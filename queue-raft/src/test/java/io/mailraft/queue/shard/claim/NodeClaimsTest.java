@@ -3,10 +3,10 @@ package io.mailraft.queue.shard.claim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.link.DomainLimit;
-import io.mailraft.config.flow.Flow;
-import io.mailraft.config.flow.Priority;
-import io.mailraft.config.flow.Sender;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.Sender;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
