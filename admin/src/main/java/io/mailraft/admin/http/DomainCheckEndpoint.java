@@ -9,7 +9,6 @@ import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.ingress.http.server.RequestLimiter;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.ingress.http.v1.QueryParameters;
@@ -17,6 +16,7 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.json.Json;
+import io.mailraft.runtime.limit.KeyedPermits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
 
   private final SubmissionEndpoints shared;
   private final DomainCheck check;
-  private final RequestLimiter limiter = new RequestLimiter(CONCURRENT_MAX);
+  private final KeyedPermits limiter = new KeyedPermits(CONCURRENT_MAX);
 
   private DomainCheckEndpoint(SubmissionEndpoints shared, DomainCheck check) {
     this.shared = shared;
@@ -79,9 +79,9 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
   }
 
   private List<Finding> limited(String client, String domain) throws ApiException {
-    RequestLimiter.Permit permit = limiter.acquire(client);
-    if (permit != RequestLimiter.Permit.ACQUIRED) {
-      boolean ofClient = permit == RequestLimiter.Permit.CLIENT_LIMIT_REACHED;
+    Optional<KeyedPermits.Permit> permit = limiter.acquire(client);
+    if (permit.isEmpty()) {
+      boolean ofClient = limiter.hasFairShare(client);
       throw new ApiException(
           ofClient ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.SERVICE_UNAVAILABLE,
           ofClient ? "TooManyRequests" : "Busy",
@@ -91,7 +91,7 @@ public final class DomainCheckEndpoint implements BlockingCalls.Call {
     try {
       return check.check(domain, Optional.empty());
     } finally {
-      limiter.release(client);
+      permit.get().release();
     }
   }
 

@@ -3,9 +3,9 @@ package io.mailraft.delivery.smtp;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.delivery.route.Source;
+import io.mailraft.runtime.limit.LogThrottle;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Optional;
 
 /**
  * Cache of hosts that failed for a source. For one minute, the other hosts of a site are tried
@@ -32,7 +32,7 @@ public final class HostFailureCache {
   private final Cache<Key, Boolean> slow =
       Caffeine.newBuilder().maximumSize(SLOW_HOSTS_MAX).expireAfterWrite(REMEMBERED).build();
 
-  private Optional<Long> loggedNanos = Optional.empty();
+  private final LogThrottle noSocket = new LogThrottle(REMEMBERED);
 
   /** Records a failure before the first transaction. */
   void mark(Source source, InetSocketAddress host) {
@@ -59,12 +59,7 @@ public final class HostFailureCache {
   }
 
   /** Returns whether to log that this node cannot open sockets: at most once a minute. */
-  synchronized boolean shouldLogNoSocket() {
-    long now = System.nanoTime();
-    if (loggedNanos.isPresent() && now - loggedNanos.get() < REMEMBERED.toNanos()) {
-      return false;
-    }
-    loggedNanos = Optional.of(now);
-    return true;
+  boolean shouldLogNoSocket() {
+    return noSocket.admit();
   }
 }

@@ -1,17 +1,16 @@
 package io.mailraft.feedback.log;
 
 import com.google.common.io.ByteStreams;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
@@ -100,9 +99,7 @@ final class LogFiles implements AutoCloseable {
 
   private void syncDirectory() throws IOException {
     for (Path each : List.of(directory, directory.resolve(".."))) {
-      try (FileChannel entries = FileChannel.open(each, StandardOpenOption.READ)) {
-        entries.force(true);
-      }
+      DurableFiles.sync(each);
     }
   }
 

@@ -1,10 +1,9 @@
 package io.mailraft.feedback.report;
 
+import io.mailraft.runtime.limit.WindowCounter;
 import io.mailraft.security.auth.ClientNetwork;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,38 +14,15 @@ import java.util.function.LongSupplier;
 final class PostmasterLimiter {
   static final int PER_CLIENT_MAX = 100;
   static final int TOTAL_MAX = 1_000;
-  private static final long WINDOW_NANOS = Duration.ofHours(1).toNanos();
 
-  private final LongSupplier nanoTime;
+  private final WindowCounter<String> messages;
 
-  /** Messages by client in the current hour; at most {@link #TOTAL_MAX} entries. */
-  private final Map<String, Integer> byClient = new HashMap<>();
-
-  private int total;
-  private long startNanos;
-
-  /**
-   * @param nanoTime monotonic clock
-   */
   PostmasterLimiter(LongSupplier nanoTime) {
-    this.nanoTime = nanoTime;
-    this.startNanos = nanoTime.getAsLong();
+    this.messages = new WindowCounter<>(Duration.ofHours(1), nanoTime);
   }
 
   /** Counts a message. Returns false if this node has accepted too many in the current hour. */
-  synchronized boolean admit(InetAddress client) {
-    long now = nanoTime.getAsLong();
-    if (now - startNanos >= WINDOW_NANOS) {
-      startNanos = now;
-      total = 0;
-      byClient.clear();
-    }
-    String network = ClientNetwork.of(client);
-    if (total >= TOTAL_MAX || byClient.getOrDefault(network, 0) >= PER_CLIENT_MAX) {
-      return false;
-    }
-    total++;
-    byClient.merge(network, 1, Integer::sum);
-    return true;
+  boolean admit(InetAddress client) {
+    return messages.tryAdd(ClientNetwork.of(client), PER_CLIENT_MAX, TOTAL_MAX);
   }
 }

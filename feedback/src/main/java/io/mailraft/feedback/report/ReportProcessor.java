@@ -22,9 +22,11 @@ import io.mailraft.queue.submit.Upload;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
+import io.mailraft.runtime.limit.WindowCounter;
 import io.mailraft.runtime.task.ComputePool;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -41,6 +43,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReportProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(ReportProcessor.class);
+
+  /** A delivery can have many reports if its recipient is a group of people who are absent. */
+  private static final int REPORTS_PER_DAY_MAX = 100;
+
+  /** All mail of a sender that is forwarded on one day has the same return path. */
+  private static final int FORWARDED_PER_DAY_MAX = 1_000;
+
   private static final String NEVER = "NEVER";
 
   /** Anybody can send mail to the listener, with any From field (I12). */
@@ -53,13 +62,13 @@ public final class ReportProcessor {
   private final ReportRecorder recorder;
   private final ZoneChooser router;
   private final SrsSenders forwarded;
-  private final ReportLimiter<ReturnPath> limiter =
-      new ReportLimiter<>(ReportLimiter.REPORTS_PER_DAY_MAX);
 
-  /** Its keys are hashes of the addresses, which would need far more memory. */
-  private final ReportLimiter<UUID> forwardedLimiter =
-      new ReportLimiter<>(ReportLimiter.FORWARDED_PER_DAY_MAX);
+  /** A host that knows a return path could otherwise send any amount of mail, past all quotas. */
+  private final WindowCounter<ReturnPath> reportsByPath =
+      new WindowCounter<>(Duration.ofDays(1), System::nanoTime);
 
+  private final WindowCounter<UUID> forwardedBySender =
+      new WindowCounter<>(Duration.ofDays(1), System::nanoTime);
   private final PostmasterLimiter postmasterLimiter = new PostmasterLimiter(System::nanoTime);
 
   /** Creates a processor. */
@@ -94,9 +103,10 @@ public final class ReportProcessor {
       throws QueueException {
     if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
       requireDiskSpace();
-      if (!forwardedLimiter.admit(
+      UUID senderHash =
           UUID.nameUUIDFromBytes(
-              AsciiCase.lower(original.address()).getBytes(StandardCharsets.UTF_8)))) {
+              AsciiCase.lower(original.address()).getBytes(StandardCharsets.UTF_8));
+      if (forwardedBySender.add(senderHash) > FORWARDED_PER_DAY_MAX) {
         throw new QueueException(
             Reason.BUSY, "too much mail to " + recipient + " today, send it later");
       }
@@ -135,7 +145,7 @@ public final class ReportProcessor {
           path.map(found -> found.message().toString()).orElse(""));
       return forward(current.postmaster(), envelope, upload);
     }
-    if (!limiter.admit(path.orElseThrow())) {
+    if (reportsByPath.add(path.orElseThrow()) > REPORTS_PER_DAY_MAX) {
       throw new QueueException(
           Reason.BUSY,
           "too many reports about delivery " + path.get().message() + ", send it later");

@@ -4,17 +4,18 @@ import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.ReportKind;
-import io.mailraft.ingress.http.server.RequestLimiter;
 import io.mailraft.policy.suppression.AutomaticSuppression;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.limit.KeyedPermits;
+import io.mailraft.runtime.limit.LogThrottle;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
@@ -38,14 +39,13 @@ public final class UnsubscriptionRecorder {
   private static final Duration CATCH_UP_INTERVAL = Duration.ofMillis(100);
 
   private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(8);
-  private static final long LOG_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final Queue queue;
   private final AutomaticSuppression suppression;
-  private final RequestLimiter limiter = new RequestLimiter(CONCURRENT_MAX);
+  private final KeyedPermits limiter = new KeyedPermits(CONCURRENT_MAX);
   private final Map<Subscription, CompletableFuture<Boolean>> inProgress =
       new ConcurrentHashMap<>();
-  private final AtomicLong loggedNanos = new AtomicLong(System.nanoTime() - LOG_NANOS);
+  private final LogThrottle warnings = new LogThrottle(Duration.ofSeconds(10));
 
   /** Guards {@link #caughtUpNanos}. */
   private final Lock catchUpLock = new ReentrantLock(true);
@@ -71,7 +71,8 @@ public final class UnsubscriptionRecorder {
     if (earlier != null) {
       return earlier;
     }
-    if (limiter.acquire(token.account()) != RequestLimiter.Permit.ACQUIRED) {
+    Optional<KeyedPermits.Permit> permit = limiter.acquire(token.account());
+    if (permit.isEmpty()) {
       inProgress.remove(subscription);
       logFailure(token, "too many unsubscriptions at a time");
       result.complete(false);
@@ -85,7 +86,7 @@ public final class UnsubscriptionRecorder {
               try {
                 stored = store(token);
               } finally {
-                limiter.release(token.account());
+                permit.get().release();
                 inProgress.remove(subscription);
                 result.complete(stored);
               }
@@ -158,9 +159,7 @@ public final class UnsubscriptionRecorder {
   }
 
   private void logFailure(UnsubscribeToken token, String reason) {
-    long now = System.nanoTime();
-    long last = loggedNanos.get();
-    if (now - last >= LOG_NANOS && loggedNanos.compareAndSet(last, now)) {
+    if (warnings.admit()) {
       LOG.warn(
           "unsubscription failed id={} seq={} account={} list={} reason=\"{}\"",
           token.message(),

@@ -3,11 +3,10 @@ package io.mailraft.ingress.smtp;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.ingress.smtp.SmtpEvents.Refusal;
+import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.security.auth.ClientNetwork;
 import java.net.InetAddress;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -17,7 +16,7 @@ import java.util.Optional;
 final class ConnectionLimiter {
   private final SmtpConfig config;
   private final int connectionsMax;
-  private final Map<String, Integer> openByNetwork = new HashMap<>();
+  private final KeyedPermits byNetwork = new KeyedPermits(Integer.MAX_VALUE);
   private volatile List<Cidr> allow;
   private int connectionsPerAddressMax;
   private int open;
@@ -55,7 +54,7 @@ final class ConnectionLimiter {
   final class Connection {
     private volatile InetAddress client;
     private volatile boolean allowed;
-    private Optional<String> countedNetwork = Optional.empty();
+    private Optional<KeyedPermits.Permit> ofNetwork = Optional.empty();
     private boolean entered;
 
     private Connection(InetAddress peer) {
@@ -104,21 +103,13 @@ final class ConnectionLimiter {
     }
 
     private boolean count() {
-      String network = ClientNetwork.of(client);
-      int ofNetwork = openByNetwork.getOrDefault(network, 0);
-      if (ofNetwork >= connectionsPerAddressMax) {
-        return false;
-      }
-      openByNetwork.put(network, ofNetwork + 1);
-      countedNetwork = Optional.of(network);
-      return true;
+      ofNetwork = byNetwork.acquire(ClientNetwork.of(client), connectionsPerAddressMax);
+      return ofNetwork.isPresent();
     }
 
     private void uncount() {
-      countedNetwork.ifPresent(
-          network ->
-              openByNetwork.computeIfPresent(network, (_, count) -> count > 1 ? count - 1 : null));
-      countedNetwork = Optional.empty();
+      ofNetwork.ifPresent(KeyedPermits.Permit::release);
+      ofNetwork = Optional.empty();
     }
 
     /** Removes the connection from the counts. */

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.runtime.limit.WindowCounter;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,24 +13,18 @@ final class RefusalLines {
   static final int PER_MINUTE_MAX = 600;
 
   private static final Logger LOG = LoggerFactory.getLogger(RefusalLines.class);
-  private static final long WINDOW_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final String listener;
-  private long startNanos = System.nanoTime();
-  private long lines;
+  private final WindowCounter<String> counter =
+      new WindowCounter<>(Duration.ofMinutes(1), System::nanoTime);
 
   RefusalLines(String listener) {
     this.listener = listener;
   }
 
   /** Counts a line. Returns false if it must not be logged. */
-  synchronized boolean admit() {
-    long nowNanos = System.nanoTime();
-    if (nowNanos - startNanos >= WINDOW_NANOS) {
-      startNanos = nowNanos;
-      lines = 0;
-    }
-    lines++;
+  boolean admit() {
+    long lines = counter.add(listener);
     if (lines == PER_MINUTE_MAX + 1) {
       LOG.warn("too many refusals, not logged for up to a minute listener={}", listener);
     }

@@ -9,6 +9,7 @@ import io.mailraft.api.client.CurrentUser;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -117,9 +118,7 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
       }
       BackupFile checked = new BackupFile(temporary, cipher);
       Files.move(temporary, file);
-      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-        channel.force(true);
-      }
+      DurableFiles.sync(directory);
       return checked;
     } finally {
       Files.deleteIfExists(temporary);

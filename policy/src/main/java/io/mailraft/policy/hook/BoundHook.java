@@ -1,11 +1,13 @@
 package io.mailraft.policy.hook;
 
 import io.mailraft.config.hook.HookLimits.OnError;
+import io.mailraft.runtime.limit.LogThrottle;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.runtime.task.RunawayException;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +23,6 @@ import org.slf4j.LoggerFactory;
 /** Hook with its threads, its metrics, and the consequence of its failures. */
 final class BoundHook implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BoundHook.class);
-  private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
   private final Object hook;
@@ -31,7 +32,7 @@ final class BoundHook implements AutoCloseable {
   private final Timer successes;
   private final Map<HookFailedException.Kind, Timer> failures =
       new EnumMap<>(HookFailedException.Kind.class);
-  private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
+  private final LogThrottle warnings = new LogThrottle(Duration.ofSeconds(10));
   private final AtomicInteger users = new AtomicInteger();
   private final AtomicBoolean stopped = new AtomicBoolean();
   private final AtomicLong unloggedFailures = new AtomicLong();
@@ -118,9 +119,7 @@ final class BoundHook implements AutoCloseable {
 
   /** Logs a failure, but not more often than every 10 seconds. */
   private void log(HookFailedException failure) {
-    long now = System.nanoTime();
-    long next = nextLogNanos.get();
-    if (now - next < 0 || !nextLogNanos.compareAndSet(next, now + LOG_INTERVAL_NANOS)) {
+    if (!warnings.admit()) {
       unloggedFailures.incrementAndGet();
       return;
     }

@@ -7,6 +7,8 @@ import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.limit.LogThrottle;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -41,8 +43,6 @@ final class DueSearch {
   /** Time after which a look ahead returns to the rows that it has left out for lack of memory. */
   static final long AGAIN_MILLIS = 30_000;
 
-  private static final long WARNING_MILLIS = 60_000;
-
   /** Writes deliveries to the log. */
   interface Requeuer {
     /** Queues at most {@link #BATCH_MAX} deliveries. Returns whether the record was applied. */
@@ -64,7 +64,7 @@ final class DueSearch {
   private byte[] oldest = ShardKeys.FIRST;
   private byte[] ahead = ShardKeys.FIRST;
   private long againMillis;
-  private long nextWarningMillis;
+  private final LogThrottle warnings = new LogThrottle(Duration.ofMinutes(1));
 
   DueSearch(RaftGroupHandle group, Counters counters, LaneMemory memory, Requeuer requeuer) {
     this.group = group;
@@ -79,7 +79,7 @@ final class DueSearch {
    */
   boolean requeueSome(long nowMillis) throws InterruptedException {
     if (!memory.hasRoomForDue()) {
-      warn(nowMillis);
+      warn();
       boolean more = lookAhead(nowMillis);
       if (more) {
         againMillis = nowMillis + AGAIN_MILLIS;
@@ -165,9 +165,8 @@ final class DueSearch {
         RequeueDue.newBuilder().addAllDeliveries(due).setDueMillis(nowMillis).build());
   }
 
-  private void warn(long nowMillis) {
-    if (nowMillis >= nextWarningMillis) {
-      nextWarningMillis = nowMillis + WARNING_MILLIS;
+  private void warn() {
+    if (warnings.admit()) {
       LOG.warn(
           "due deliveries wait, because queued mail has too many recipient domains; cancel mail or"
               + " increase the heap group={} domains={}",

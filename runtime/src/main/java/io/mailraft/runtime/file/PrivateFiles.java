@@ -3,12 +3,9 @@ package io.mailraft.runtime.file;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -61,8 +58,7 @@ public final class PrivateFiles {
   public static void replace(Path file, String text) throws IOException {
     Path temporary = writeBeside(file, text);
     try {
-      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-      sync(directoryOf(file));
+      DurableFiles.rename(temporary, file);
     } finally {
       Files.deleteIfExists(temporary);
     }
@@ -77,7 +73,7 @@ public final class PrivateFiles {
     try {
       // A rename would replace a file that another process created in the meantime.
       Files.createLink(file, temporary);
-      sync(directoryOf(file));
+      DurableFiles.sync(directoryOf(file));
     } catch (FileAlreadyExistsException e) {
       return;
     } finally {
@@ -90,7 +86,7 @@ public final class PrivateFiles {
     Path temporary = Files.createTempFile(directory, ".new-", ".tmp", FILE_MODE);
     try {
       // Before the file gets its name: a power cut must not leave an empty file in place of a key.
-      sync(Files.writeString(temporary, text, UTF_8));
+      DurableFiles.sync(Files.writeString(temporary, text, UTF_8));
     } catch (IOException e) {
       Files.deleteIfExists(temporary);
       throw e;
@@ -100,11 +96,5 @@ public final class PrivateFiles {
 
   private static Path directoryOf(Path file) {
     return Objects.requireNonNull(file.toAbsolutePath().getParent());
-  }
-
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
   }
 }

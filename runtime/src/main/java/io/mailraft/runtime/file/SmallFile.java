@@ -6,7 +6,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /** Operations on small files that are read and replaced as a whole. */
@@ -42,7 +41,6 @@ public final class SmallFile {
    * @throws IOException if the new content cannot be written; the file keeps the old content
    */
   public static void replace(Path file, ByteBuffer content) throws IOException {
-    Path directory = file.toAbsolutePath().getParent();
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     Files.deleteIfExists(temporary);
     try (FileChannel channel =
@@ -52,9 +50,6 @@ public final class SmallFile {
       }
       channel.force(true);
     }
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    try (FileChannel entries = FileChannel.open(directory, StandardOpenOption.READ)) {
-      entries.force(true);
-    }
+    DurableFiles.rename(temporary, file);
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.runtime.task;
 
+import io.mailraft.runtime.limit.LogThrottle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -214,10 +215,10 @@ public final class PeriodicTasks implements AutoCloseable {
     private final long intervalNanos;
     private final ScheduledExecutorService thread;
     private volatile long successNanos = System.nanoTime();
-    private long nextLogNanos = System.nanoTime();
+    private final LogThrottle warnings = new LogThrottle(LOG_INTERVAL);
+    private final LogThrottle bugs = new LogThrottle(LOG_INTERVAL);
     private long failures;
     private boolean isFailureLogged;
-    private boolean isBugLogged;
 
     RunningTask(String name, Task task, Duration interval, ScheduledExecutorService thread) {
       this.name = name;
@@ -267,14 +268,12 @@ public final class PeriodicTasks implements AutoCloseable {
       boolean isTemporary = cause instanceof TemporaryFailure;
       boolean isBug = !isTemporary && (cause instanceof RuntimeException || cause instanceof Error);
       // A warning must not hide a bug that follows it.
-      boolean isRepetition = System.nanoTime() - nextLogNanos < 0 && (isBugLogged || !isBug);
-      if (stopped || (isTemporary && sinceSuccess().compareTo(TOLERATED) < 0) || isRepetition) {
+      LogThrottle lines = isBug ? bugs : warnings;
+      if (stopped || (isTemporary && sinceSuccess().compareTo(TOLERATED) < 0) || !lines.admit()) {
         LOG.debug("periodic task failed task={}", name, cause);
         return;
       }
-      nextLogNanos = System.nanoTime() + LOG_INTERVAL.toNanos();
       isFailureLogged = true;
-      isBugLogged = isBug;
       LOG.atLevel(isBug ? Level.ERROR : Level.WARN)
           .setCause(isBug ? cause : null)
           .log(

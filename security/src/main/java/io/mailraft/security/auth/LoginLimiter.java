@@ -3,9 +3,8 @@ package io.mailraft.security.auth;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.config.node.AccessConfig;
+import io.mailraft.runtime.limit.KeyedPermits;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
@@ -42,7 +41,7 @@ final class LoginLimiter {
   private final LoginFailureLimiter<Long> accountsAtNewClients;
   private final LoginFailureLimiter<Long> accounts;
   private final Cache<Pair, Boolean> pastLogins;
-  private final Map<String, Integer> checksByClient = new HashMap<>();
+  private final KeyedPermits checks = new KeyedPermits(Integer.MAX_VALUE);
 
   /**
    * A client and an account.
@@ -82,6 +81,7 @@ final class LoginLimiter {
   final class Login {
     private final Pair pair;
     private LoginFailureLimiter<Long> accountLimiter = accounts;
+    private Optional<KeyedPermits.Permit> check = Optional.empty();
     private long waitNanos;
     private long sharedNanos;
 
@@ -144,11 +144,10 @@ final class LoginLimiter {
         if (isLimited()) {
           return Optional.of(limited());
         }
-        int checks = checksByClient.getOrDefault(pair.client, 0);
-        if (checks >= CHECKS_PER_CLIENT_MAX) {
+        check = checks.acquire(pair.client, CHECKS_PER_CLIENT_MAX);
+        if (check.isEmpty()) {
           return Optional.of(new AuthResult.Unavailable());
         }
-        checksByClient.put(pair.client, checks + 1);
         pairs.add(pair);
         // A known client that logs in during an attack must not take the turns of the others.
         takesTurn = sharedNanos == 0;
@@ -177,7 +176,7 @@ final class LoginLimiter {
      */
     boolean endCheck(boolean failed) {
       synchronized (LoginLimiter.this) {
-        checksByClient.computeIfPresent(pair.client, (_, checks) -> checks > 1 ? checks - 1 : null);
+        check.ifPresent(KeyedPermits.Permit::release);
         if (failed && !takesTurn) {
           count();
         } else if (!failed) {

@@ -2,6 +2,8 @@ package io.mailraft.ingress.http.connection;
 
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.runtime.limit.KeyedPermits;
+import io.mailraft.runtime.limit.LogThrottle;
 import io.mailraft.security.auth.ClientNetwork;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -9,7 +11,6 @@ import io.netty.channel.ChannelPipeline;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,11 +25,9 @@ public final class ConnectionAdmission {
   /** Heap for a connection: a client can send this much before it is authenticated. */
   private static final long BYTES_PER_CONNECTION = 256 << 10;
 
-  private static final long LOG_NANOS = Duration.ofSeconds(10).toNanos();
-
   private final HttpConfig config;
-  private final Places connections;
-  private final AtomicLong logged = new AtomicLong(System.nanoTime() - LOG_NANOS);
+  private final KeyedPermits connections;
+  private final LogThrottle warnings = new LogThrottle(Duration.ofSeconds(10));
 
   public ConnectionAdmission(HttpConfig config) {
     this(config, Math.clamp(Runtime.getRuntime().maxMemory() / BYTES_PER_CONNECTION, 64, 4096));
@@ -39,7 +38,7 @@ public final class ConnectionAdmission {
    */
   public ConnectionAdmission(HttpConfig config, int max) {
     this.config = config;
-    this.connections = new Places(max);
+    this.connections = new KeyedPermits(max);
   }
 
   /**
@@ -59,16 +58,14 @@ public final class ConnectionAdmission {
     }
     String client = proxy ? "connection " + channel.id().asLongText() : ClientNetwork.of(address);
     connections
-        .take(client, () -> Disconnect.soon(channel))
+        .acquireOrDisplace(client, () -> Disconnect.soon(channel))
         .ifPresentOrElse(
-            place -> channel.closeFuture().addListener(_ -> place.release()),
+            permit -> channel.closeFuture().addListener(_ -> permit.release()),
             () -> reject(channel, address, "limit of open connections reached"));
   }
 
   private void reject(Channel channel, InetAddress address, String reason) {
-    long now = System.nanoTime();
-    long last = logged.get();
-    if (now - last >= LOG_NANOS && logged.compareAndSet(last, now)) {
+    if (warnings.admit()) {
       LOG.warn(
           "HTTP connection rejected address={} reason=\"{}\"", address.getHostAddress(), reason);
     }

@@ -10,7 +10,7 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.ingress.http.server.RequestEnd;
-import io.mailraft.ingress.http.server.RequestLimiter;
+import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.security.auth.ClientNetwork;
 import io.netty.channel.Channel;
 import java.util.Optional;
@@ -27,10 +27,10 @@ public final class OpenResponseLimit implements DecoratingHttpServiceFunction {
 
   private static final int REFUSALS_MIN = 2 * STREAMS_PER_CONNECTION;
 
-  private final Places responses;
+  private final KeyedPermits responses;
 
   /** Unread refusals hold their requests, too. Above this limit, the connection closes. */
-  private final RequestLimiter refusals;
+  private final KeyedPermits refusals;
 
   /** Creates a limit that fits the heap. */
   public OpenResponseLimit() {
@@ -41,25 +41,25 @@ public final class OpenResponseLimit implements DecoratingHttpServiceFunction {
    * @param max limit for all clients together
    */
   OpenResponseLimit(int max) {
-    this.responses = new Places(max);
-    this.refusals = new RequestLimiter(Math.max(REFUSALS_MIN, max / 4));
+    this.responses = new KeyedPermits(max);
+    this.refusals = new KeyedPermits(Math.max(REFUSALS_MIN, max / 4));
   }
 
   @Override
   public HttpResponse serve(
       HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
     String client = ClientNetwork.of(context.clientAddress());
-    Optional<Places.Place> place = responses.take(client, () -> Disconnect.soon(context));
-    if (place.isEmpty()) {
-      if (refusals.acquire(client) == RequestLimiter.Permit.ACQUIRED) {
-        RequestEnd.then(context, () -> refusals.release(client));
-      } else {
-        close(context);
-      }
+    Optional<KeyedPermits.Permit> permit =
+        responses.acquireOrDisplace(client, () -> Disconnect.soon(context));
+    if (permit.isEmpty()) {
+      refusals
+          .acquire(client)
+          .ifPresentOrElse(
+              refusal -> RequestEnd.then(context, refusal::release), () -> close(context));
       return HttpResponse.of(
           ResponseHeaders.of(HttpStatus.SERVICE_UNAVAILABLE, HttpHeaderNames.RETRY_AFTER, "5"));
     }
-    RequestEnd.afterWork(context, place.get()::release);
+    RequestEnd.afterWork(context, permit.get()::release);
     return delegate.serve(context, request);
   }
 

@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.memory.HeapBudget;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,8 +18,8 @@ import java.util.concurrent.Executors;
 public final class BlockingCalls implements AutoCloseable {
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
-  private final RequestLimiter uploads;
-  private final RequestLimiter reads;
+  private final KeyedPermits uploads;
+  private final KeyedPermits reads;
   private final Duration stallTimeout;
   private final Duration bodyTimeout;
   private final HeapBudget heap;
@@ -46,8 +47,8 @@ public final class BlockingCalls implements AutoCloseable {
   public BlockingCalls(
       int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
     this.heap = heap;
-    this.uploads = new RequestLimiter(concurrentMax);
-    this.reads = new RequestLimiter(concurrentMax);
+    this.uploads = new KeyedPermits(concurrentMax);
+    this.reads = new KeyedPermits(concurrentMax);
     this.stallTimeout = stallTimeout;
     this.bodyTimeout = bodyTimeout;
   }
@@ -67,42 +68,35 @@ public final class BlockingCalls implements AutoCloseable {
       HttpCall exchange = new HttpCall(context, request, errors, stallTimeout, bodyTimeout, heap);
       // A slow upload can occupy its permit for a long time. Separate limits keep other requests
       // possible.
-      RequestLimiter limiter = context.method() == HttpMethod.POST ? uploads : reads;
+      KeyedPermits limiter = context.method() == HttpMethod.POST ? uploads : reads;
       String client = exchange.clientName();
-      RequestLimiter.Permit permit = limiter.acquire(client);
-      switch (permit) {
-        case ACQUIRED -> threads.execute(() -> run(call, exchange, context, limiter, client));
-        case LIMIT_REACHED ->
-            exchange.fail(
-                ApiError.of(
-                    HttpStatus.SERVICE_UNAVAILABLE,
-                    "Busy",
-                    "the node is at its limit of concurrent requests; try again later",
-                    Optional.of(ErrorMapper.SOON)));
-        case CLIENT_LIMIT_REACHED ->
-            exchange.fail(
-                ApiError.of(
-                    HttpStatus.TOO_MANY_REQUESTS,
-                    "TooManyRequests",
-                    "this client has too many concurrent requests; try again later",
-                    Optional.of(ErrorMapper.SOON)));
-      }
+      limiter
+          .acquire(client)
+          .ifPresentOrElse(
+              permit -> threads.execute(() -> run(call, exchange, context, permit)),
+              () -> exchange.fail(refusal(limiter.hasFairShare(client))));
       return HttpResponse.of(exchange.answer());
     };
   }
 
+  private static ApiError refusal(boolean ofClient) {
+    return ApiError.of(
+        ofClient ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.SERVICE_UNAVAILABLE,
+        ofClient ? "TooManyRequests" : "Busy",
+        ofClient
+            ? "this client has too many concurrent requests; try again later"
+            : "the node is at its limit of concurrent requests; try again later",
+        Optional.of(ErrorMapper.SOON));
+  }
+
   private static void run(
-      Call call,
-      HttpCall exchange,
-      ServiceRequestContext context,
-      RequestLimiter limiter,
-      String client) {
+      Call call, HttpCall exchange, ServiceRequestContext context, KeyedPermits.Permit permit) {
     try {
       call.serve(exchange);
     } catch (IOException | QueueException | RuntimeException e) {
       exchange.fail(ErrorMapper.of(e, context.method() + " " + context.path()));
     } finally {
-      limiter.release(client);
+      permit.release();
       exchange.end();
     }
   }

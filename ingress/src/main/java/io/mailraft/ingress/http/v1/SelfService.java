@@ -16,6 +16,7 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.limit.WindowCounter;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
@@ -52,10 +53,8 @@ public final class SelfService {
   private final Supplier<SelfServiceLimits> limits;
   private final SuppressionAccess.Audit audit;
 
-  /** Changes in the present window by account id. Guarded by {@code this}, like its start. */
-  private final Map<String, Integer> changes = new HashMap<>();
-
-  private long windowNanos = System.nanoTime();
+  /** Changes by account id. */
+  private final WindowCounter<String> changes = new WindowCounter<>(WINDOW, System::nanoTime);
 
   /** Creates the parts. The limits are those of the current cluster document. */
   public SelfService(
@@ -133,12 +132,8 @@ public final class SelfService {
     return error;
   }
 
-  private synchronized void countChange(Account account) throws ApiException {
-    if (System.nanoTime() - windowNanos >= WINDOW.toNanos()) {
-      windowNanos = System.nanoTime();
-      changes.clear();
-    }
-    if (changes.merge(account.id(), 1, Integer::sum) > CHANGES_MAX) {
+  private void countChange(Account account) throws ApiException {
+    if (changes.add(account.id()) > CHANGES_MAX) {
       throw new ApiException(
           HttpStatus.TOO_MANY_REQUESTS,
           "TooManyRequests",

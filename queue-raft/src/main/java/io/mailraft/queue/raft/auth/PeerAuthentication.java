@@ -11,13 +11,14 @@ import io.mailraft.queue.raft.ratis.CheckedCall;
 import io.mailraft.queue.raft.ratis.RaftPortConnections;
 import io.mailraft.queue.raft.ratis.SnapshotNames;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.limit.LogThrottle;
 import java.io.IOException;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLSession;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -50,7 +51,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerAuthentication implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAuthentication.class);
-  private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
   private final String self;
   private final CurrentMembers members;
@@ -61,7 +61,7 @@ public final class PeerAuthentication implements ServerInterceptor {
 
   private final RaftPortConnections connections;
   private final JoinService joins;
-  private final AtomicLong lastLogNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+  private final LogThrottle warnings = new LogThrottle(Duration.ofSeconds(10));
 
   /** {@link System#nanoTime} from which on proofs are accepted; null until the port is open. */
   private volatile @Nullable Long listeningSince;
@@ -207,9 +207,7 @@ public final class PeerAuthentication implements ServerInterceptor {
   }
 
   private void log(ServerCall<?, ?> call, String reason) {
-    long now = System.nanoTime();
-    long last = lastLogNanos.get();
-    if (now - last >= LOG_INTERVAL_NANOS && lastLogNanos.compareAndSet(last, now)) {
+    if (warnings.admit()) {
       LOG.warn(
           "call to the Raft port rejected reason=\"{}\" from={} method={}",
           reason,
