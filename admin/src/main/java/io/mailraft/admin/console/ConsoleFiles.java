@@ -2,6 +2,8 @@ package io.mailraft.admin.console;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.linecorp.armeria.common.HttpHeaderNames;
@@ -19,10 +21,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -139,7 +138,7 @@ public final class ConsoleFiles {
   private static String policy(String script) {
     String hash =
         Base64.getEncoder()
-            .encodeToString(sha256().digest(script.getBytes(StandardCharsets.UTF_8)));
+            .encodeToString(Hashing.sha256().hashString(script, StandardCharsets.UTF_8).asBytes());
     return "default-src 'none'; script-src 'self' 'sha256-"
         + hash
         + "'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action"
@@ -189,20 +188,12 @@ public final class ConsoleFiles {
   }
 
   private String hash() {
-    MessageDigest digest = sha256();
+    Hasher digest = Hashing.sha256().newHasher();
     files.forEach(
         (name, content) -> {
-          digest.update(name.getBytes(StandardCharsets.UTF_8));
-          digest.update(content);
+          digest.putBytes(name.getBytes(StandardCharsets.UTF_8));
+          digest.putBytes(content);
         });
-    return HexFormat.of().formatHex(digest.digest()).substring(0, HASH_CHARS);
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return digest.hash().toString().substring(0, HASH_CHARS);
   }
 }

@@ -1,6 +1,7 @@
 package io.mailraft.admin.metrics;
 
 import com.google.common.base.CharMatcher;
+import com.google.common.base.Suppliers;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.replica.ReplicaHealth;
 import io.micrometer.core.instrument.Gauge;
@@ -31,8 +32,7 @@ final class MemoryMetrics {
   static void bind(MeterRegistry registry, ReplicaHealth health) {
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
     List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
-    Supplier<List<GroupMetrics>> groups =
-        new CachedValue<>(MAX_AGE, System::nanoTime, health::groups);
+    Supplier<List<GroupMetrics>> groups = Suppliers.memoizeWithExpiration(health::groups, MAX_AGE);
     gauge(
         registry,
         "heap.used",

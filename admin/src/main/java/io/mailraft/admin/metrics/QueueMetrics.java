@@ -1,5 +1,6 @@
 package io.mailraft.admin.metrics;
 
+import com.google.common.base.Suppliers;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -64,26 +65,24 @@ final class QueueMetrics {
     this.zones = zones;
     this.sites = sites;
     this.deliveryCounts =
-        new CachedValue<>(
-            MAX_AGE,
-            System::nanoTime,
+        Suppliers.memoizeWithExpiration(
             () -> {
               Map<String, DeliveryCounts> sum = new HashMap<>();
               queue
                   .zones()
                   .forEach((zone, depth) -> sum.merge(zones.of(zone), depth, DeliveryCounts::plus));
               return sum;
-            });
+            },
+            MAX_AGE);
     this.ages =
-        new CachedValue<>(
-            MAX_AGE,
-            System::nanoTime,
+        Suppliers.memoizeWithExpiration(
             () -> {
               // Wall clock, because the time of acceptance can be from another machine.
               long now = clock.millis();
               return queue.health().oldest().map(starts -> ages(starts, now));
-            });
-    this.phases = new CachedValue<>(MAX_AGE, System::nanoTime, this::countPhases);
+            },
+            MAX_AGE);
+    this.phases = Suppliers.memoizeWithExpiration(this::countPhases, MAX_AGE);
     zones.onChange(this::register);
   }
 

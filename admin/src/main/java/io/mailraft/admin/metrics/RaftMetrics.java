@@ -1,5 +1,6 @@
 package io.mailraft.admin.metrics;
 
+import com.google.common.base.Suppliers;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.replica.ReplicaHealth;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -43,14 +44,13 @@ final class RaftMetrics {
   RaftMetrics(MeterRegistry registry, ReplicaHealth health, InstantSource clock) {
     this.registry = registry;
     this.groups =
-        new CachedValue<>(
-            MAX_AGE,
-            System::nanoTime,
+        Suppliers.memoizeWithExpiration(
             () -> {
               Map<String, GroupMetrics> seen = new HashMap<>();
               health.groups().forEach(group -> seen.put(group.name(), group));
               return seen;
-            });
+            },
+            MAX_AGE);
     Map<String, Timer> commits = new ConcurrentHashMap<>();
     health.onGroup(name -> commits.put(name, register(name, clock)));
     health.onWatchedGroup(

@@ -17,7 +17,7 @@
  * <h2>Threads</h2>
  *
  * Counting costs one addition on the thread that serves mail. Expensive gauges are recomputed at
- * most once a second ({@link io.mailraft.admin.metrics.CachedValue}).
+ * most once a second.
  *
  * <h2>Failure</h2>
  *

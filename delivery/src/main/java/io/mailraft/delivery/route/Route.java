@@ -1,13 +1,12 @@
 package io.mailraft.delivery.route;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.tls.DomainTls;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -59,13 +58,8 @@ public sealed interface Route {
 
     /** Returns a hash for which nobody can choose hosts that share the pauses of another site. */
     private static String hash(String names) {
-      try {
-        byte[] hash =
-            MessageDigest.getInstance("SHA-256").digest(names.getBytes(StandardCharsets.UTF_8));
-        return HexFormat.of().formatHex(hash, 0, HASH_BYTES);
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every JDK has SHA-256", e);
-      }
+      byte[] hash = Hashing.sha256().hashString(names, StandardCharsets.UTF_8).asBytes();
+      return HexFormat.of().formatHex(hash, 0, HASH_BYTES);
     }
 
     /** Returns whether the route matches the next hop and port in the zone's current settings. */

@@ -1,10 +1,9 @@
 package io.mailraft.delivery.tls;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.runtime.tls.ChainLimits;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -78,8 +77,8 @@ public record TlsaData(int usage, int selector, int matching, String data) {
     byte[] found =
         switch (matching) {
           case 0 -> selected;
-          case SHA_256 -> digest("SHA-256", selected);
-          default -> digest("SHA-512", selected);
+          case SHA_256 -> Hashing.sha256().hashBytes(selected).asBytes();
+          default -> Hashing.sha512().hashBytes(selected).asBytes();
         };
     return data.equals(HexFormat.of().formatHex(found));
   }
@@ -107,14 +106,6 @@ public record TlsaData(int usage, int selector, int matching, String data) {
       }
     }
     return Optional.empty();
-  }
-
-  private static byte[] digest(String algorithm, byte[] bytes) {
-    try {
-      return MessageDigest.getInstance(algorithm).digest(bytes);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
   }
 
   @Override

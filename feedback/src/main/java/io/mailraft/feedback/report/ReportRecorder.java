@@ -2,6 +2,7 @@ package io.mailraft.feedback.report;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
@@ -19,8 +20,6 @@ import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplyCategories;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -132,11 +131,7 @@ public final class ReportRecorder {
 
   /** Returns a number that is equal for equal reports, and never 0. */
   private static long token(ParsedReport report) {
-    try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(report.toString().getBytes(UTF_8));
-      return ByteBuffer.wrap(hash).getLong() | 1;
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    byte[] hash = Hashing.sha256().hashString(report.toString(), UTF_8).asBytes();
+    return ByteBuffer.wrap(hash).getLong() | 1;
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.feedback.webhook;
 
+import com.google.common.hash.Hashing;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.QueryParams;
 import io.mailraft.api.EventNames;
@@ -15,8 +16,6 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.runtime.json.Json;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
@@ -208,13 +207,8 @@ final class RequestFormat {
 
   /** Returns a request id for a text. */
   static String id(String identity) {
-    try {
-      byte[] hash =
-          MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));
-      return ID_PREFIX + HexFormat.of().formatHex(hash, 0, ID_BYTES);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("no SHA-256", e);
-    }
+    byte[] hash = Hashing.sha256().hashString(identity, StandardCharsets.UTF_8).asBytes();
+    return ID_PREFIX + HexFormat.of().formatHex(hash, 0, ID_BYTES);
   }
 
   private static byte[] form(

@@ -1,5 +1,7 @@
 package io.mailraft.policy.suppression;
 
+import com.google.common.hash.BloomFilter;
+import com.google.common.hash.Funnels;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.mailraft.queue.control.KeyValueTable;
 import java.util.List;
@@ -20,6 +22,7 @@ import org.slf4j.LoggerFactory;
 final class KeyFilter implements KeyValueTable.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KeyFilter.class);
   private static final int CAPACITY_MIN = 1 << 16;
+  private static final double FALSE_POSITIVES = 0.01;
 
   /** Limits a filter to about 4 % of the heap. With more keys, more mail needs a read from disk. */
   private static final int CAPACITY_MAX =
@@ -29,7 +32,7 @@ final class KeyFilter implements KeyValueTable.Listener {
   private final AtomicBoolean building = new AtomicBoolean();
 
   /** Empty if the list must be read instead. */
-  private volatile Optional<BloomFilter> current = Optional.empty();
+  private volatile Optional<BloomFilter<String>> current = Optional.empty();
 
   private volatile boolean outdated = true;
 
@@ -38,7 +41,7 @@ final class KeyFilter implements KeyValueTable.Listener {
 
   /** Filter that is being built. Changes go to both filters. */
   @GuardedBy("this")
-  private Optional<BloomFilter> next = Optional.empty();
+  private Optional<BloomFilter<String>> next = Optional.empty();
 
   /** Number of changes until the filter is built again. */
   @GuardedBy("this")
@@ -64,14 +67,14 @@ final class KeyFilter implements KeyValueTable.Listener {
     if (outdated && building.compareAndSet(false, true)) {
       Thread.ofVirtual().name("suppression-filter").start(this::build);
     }
-    Optional<BloomFilter> filter = current;
-    return filter.isEmpty() || filter.get().mayContain(key);
+    Optional<BloomFilter<String>> filter = current;
+    return filter.isEmpty() || filter.get().mightContain(key);
   }
 
   @Override
   public synchronized void onChange(List<String> keys) {
-    current.ifPresent(filter -> keys.forEach(filter::add));
-    next.ifPresent(filter -> keys.forEach(filter::add));
+    current.ifPresent(filter -> keys.forEach(filter::put));
+    next.ifPresent(filter -> keys.forEach(filter::put));
     changesLeft -= keys.size();
     empty = false;
     outdated |= changesLeft < 0;
@@ -90,7 +93,9 @@ final class KeyFilter implements KeyValueTable.Listener {
       long[] count = {0};
       forEachPage(page -> count[0] += page.size());
       long capacity = Math.max(2 * count[0], CAPACITY_MIN);
-      BloomFilter filter = new BloomFilter((int) Math.min(capacity, CAPACITY_MAX));
+      BloomFilter<String> filter =
+          BloomFilter.create(
+              Funnels.unencodedCharsFunnel(), Math.min(capacity, CAPACITY_MAX), FALSE_POSITIVES);
       long before;
       synchronized (this) {
         next = Optional.of(filter);
@@ -101,7 +106,7 @@ final class KeyFilter implements KeyValueTable.Listener {
       long[] added = {0};
       forEachPage(
           page -> {
-            page.forEach(filter::add);
+            page.forEach(filter::put);
             added[0] += page.size();
           });
       synchronized (this) {

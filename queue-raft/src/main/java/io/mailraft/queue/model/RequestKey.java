@@ -1,12 +1,12 @@
 package io.mailraft.queue.model;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.mailraft.api.log.IdempotencyKey;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * Idempotency key of a request, with a fingerprint of the request. Repeated requests have the same
@@ -40,21 +40,13 @@ public record RequestKey(ByteString hash, ByteString fingerprint) {
    */
   public static RequestKey of(String account, String key, byte[] fingerprint) {
     byte[] owner = account.getBytes(StandardCharsets.UTF_8);
-    MessageDigest digest = sha256();
+    Hasher digest = Hashing.sha256().newHasher();
     // The length prefix keeps different pairs of account and key from having the same input.
-    digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(owner.length).flip());
-    digest.update(owner);
-    digest.update(key.getBytes(StandardCharsets.UTF_8));
+    digest.putBytes(ByteBuffer.allocate(Integer.BYTES).putInt(owner.length).flip());
+    digest.putBytes(owner);
+    digest.putBytes(key.getBytes(StandardCharsets.UTF_8));
     return new RequestKey(
-        UnsafeByteOperations.unsafeWrap(digest.digest()), ByteString.copyFrom(fingerprint));
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this JDK has no SHA-256", e);
-    }
+        UnsafeByteOperations.unsafeWrap(digest.hash().asBytes()), ByteString.copyFrom(fingerprint));
   }
 
   /** Returns the number of the shard that stores this key. */

@@ -1,5 +1,6 @@
 package io.mailraft.queue.operation;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
@@ -13,8 +14,6 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -195,11 +194,6 @@ public final class DocumentConfirmation {
   }
 
   private static ByteString sha256(String text) {
-    try {
-      return ByteString.copyFrom(
-          MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return ByteString.copyFrom(Hashing.sha256().hashString(text, StandardCharsets.UTF_8).asBytes());
   }
 }

@@ -1,5 +1,7 @@
 package io.mailraft.queue.peer;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.link.AnswerFrame;
 import io.mailraft.api.link.ChecksumAnswer;
@@ -8,8 +10,6 @@ import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -122,7 +122,7 @@ public final class ReplicaChecksums implements AutoCloseable {
   }
 
   private AnswerFrame compute(Store.Frozen state) {
-    MessageDigest digest = sha256();
+    Hasher digest = Hashing.sha256().newHasher();
     long[] rows = {0};
     ByteBuffer lengths = ByteBuffer.allocate(8);
     for (Table table : tables) {
@@ -133,31 +133,23 @@ public final class ReplicaChecksums implements AutoCloseable {
           END,
           (key, value) -> {
             if (rows[0] == rowsBefore) {
-              digest.update((table.name() + '\0').getBytes(StandardCharsets.UTF_8));
+              digest.putBytes((table.name() + '\0').getBytes(StandardCharsets.UTF_8));
             }
-            digest.update(lengths.clear().putInt(key.length).putInt(value.length).flip());
-            digest.update(key);
-            digest.update(value);
+            digest.putBytes(lengths.clear().putInt(key.length).putInt(value.length).flip());
+            digest.putBytes(key);
+            digest.putBytes(value);
             rows[0]++;
             return true;
           });
     }
-    digest.update(ByteBuffer.allocate(8).putLong(state.applied().stampMillis()).flip());
+    digest.putBytes(ByteBuffer.allocate(8).putLong(state.applied().stampMillis()).flip());
     return AnswerFrame.newBuilder()
         .setIndex(state.applied().index())
         .setChecksum(
             ChecksumAnswer.newBuilder()
-                .setDigest(ByteString.copyFrom(digest.digest()))
+                .setDigest(ByteString.copyFrom(digest.hash().asBytes()))
                 .setRows(rows[0]))
         .build();
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.mailraft.security.join;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.credentials.StoredJoinToken;
 import io.mailraft.api.log.EntryBackup;
@@ -11,8 +12,6 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.replica.KeyValueStore;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -218,10 +217,6 @@ public final class JoinTokens {
   }
 
   private static byte[] hash(byte[] bytes) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(bytes);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return Hashing.sha256().hashBytes(bytes).asBytes();
   }
 }

@@ -1,9 +1,9 @@
 package io.mailraft.queue.raft.auth;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.queue.raft.member.Member;
 import java.net.Socket;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -49,11 +49,7 @@ final class PinnedAuthority extends X509ExtendedTrustManager {
   }
 
   static byte[] fingerprint(PublicKey key) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return Hashing.sha256().hashBytes(key.getEncoded()).asBytes();
   }
 
   Optional<String> fault() {
