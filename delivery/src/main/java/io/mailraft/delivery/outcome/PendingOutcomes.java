@@ -1,5 +1,6 @@
 package io.mailraft.delivery.outcome;
 
+import com.google.errorprone.annotations.MustBeClosed;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.mail.smtp.SmtpReply;
@@ -8,8 +9,15 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Results of claims, collected under a zone's lock and reported without it. */
-public final class PendingOutcomes {
+public final class PendingOutcomes implements AutoCloseable {
+  private final OutcomeRecorder recorder;
   private final List<Consumer<OutcomeRecorder>> results = new ArrayList<>(0);
+
+  /** Creates an empty collection. The compiler checks that the caller closes it. */
+  @MustBeClosed
+  public PendingOutcomes(OutcomeRecorder recorder) {
+    this.recorder = recorder;
+  }
 
   /** Adds claims that were not attempted. */
   public void returned(List<ActiveClaim> claims, SmtpReply reason) {
@@ -52,7 +60,8 @@ public final class PendingOutcomes {
   }
 
   /** Reports all results. */
-  public void report(OutcomeRecorder recorder) {
+  @Override
+  public void close() {
     results.forEach(result -> result.accept(recorder));
   }
 }

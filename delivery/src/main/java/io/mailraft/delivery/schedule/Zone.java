@@ -291,7 +291,8 @@ public final class Zone
     List<Optional<SmtpReply>> rejections =
         claims.stream().map(EnvelopeValidator::rejection).toList();
     Map<String, List<ActiveClaim>> byDomain = new LinkedHashMap<>();
-    PendingOutcomes outcomes = new PendingOutcomes();
+    @SuppressWarnings("MustBeClosedChecker") // The returned task closes it.
+    PendingOutcomes outcomes = new PendingOutcomes(resources.recorder());
     List<DomainClaims> counted = new ArrayList<>(claims.size());
     openClaims.add(claims.size());
     synchronized (lock) {
@@ -323,7 +324,7 @@ public final class Zone
       scheduleLookupCheck();
     }
     return () -> {
-      outcomes.report(resources.recorder());
+      outcomes.close();
       findRoutes(current, byDomain.keySet());
     };
   }
@@ -388,24 +389,24 @@ public final class Zone
    * hands their claims over.
    */
   private void checkLookups() {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      lookupCheckScheduled = false;
-      long now = System.nanoTime();
-      for (List<ActiveClaim> claims : resolving.values()) {
-        ActiveClaim oldest = claims.getFirst();
-        if (now - oldest.sinceNanos() >= SLOW_LOOKUP_NANOS) {
-          claimLimiter.onSlowLookup(oldest.domainClaims(), now);
-          handovers.reviewLookup(claims, now, outcomes);
-          if (claims.isEmpty()) {
-            claimLimiter.onLookupEnded(oldest.domainClaims(), now);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        lookupCheckScheduled = false;
+        long now = System.nanoTime();
+        for (List<ActiveClaim> claims : resolving.values()) {
+          ActiveClaim oldest = claims.getFirst();
+          if (now - oldest.sinceNanos() >= SLOW_LOOKUP_NANOS) {
+            claimLimiter.onSlowLookup(oldest.domainClaims(), now);
+            handovers.reviewLookup(claims, now, outcomes);
+            if (claims.isEmpty()) {
+              claimLimiter.onLookupEnded(oldest.domainClaims(), now);
+            }
           }
         }
+        resolving.values().removeIf(List::isEmpty);
+        scheduleLookupCheck();
       }
-      resolving.values().removeIf(List::isEmpty);
-      scheduleLookupCheck();
     }
-    outcomes.report(resources.recorder());
   }
 
   /** Returns whether DANE and MTA-STS matter for mail to a domain. */
@@ -420,27 +421,27 @@ public final class Zone
   }
 
   private void onRouted(Map<String, Route> routes) {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      long now = System.nanoTime();
-      Map<Site, List<ActiveClaim>> arrived = new LinkedHashMap<>();
-      for (Map.Entry<String, Route> entry : routes.entrySet()) {
-        List<ActiveClaim> claims = resolving.remove(entry.getKey());
-        if (claims != null) {
-          claims.forEach(claim -> claimLimiter.onLookupEnded(claim.domainClaims(), now));
-          addToSite(entry.getKey(), entry.getValue(), claims, now, arrived, outcomes);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        long now = System.nanoTime();
+        Map<Site, List<ActiveClaim>> arrived = new LinkedHashMap<>();
+        for (Map.Entry<String, Route> entry : routes.entrySet()) {
+          List<ActiveClaim> claims = resolving.remove(entry.getKey());
+          if (claims != null) {
+            claims.forEach(claim -> claimLimiter.onLookupEnded(claim.domainClaims(), now));
+            addToSite(entry.getKey(), entry.getValue(), claims, now, arrived, outcomes);
+          }
         }
+        for (Map.Entry<Site, List<ActiveClaim>> entry : arrived.entrySet()) {
+          Site site = entry.getKey();
+          connections.dispatch(site, now, outcomes);
+          outcomes.returned(
+              claimLimiter.arrived(site, entry.getValue(), now), DomainClaimLimiter.SURPLUS);
+          scheduler.removeIfEmpty(site);
+        }
+        connections.openMore();
       }
-      for (Map.Entry<Site, List<ActiveClaim>> entry : arrived.entrySet()) {
-        Site site = entry.getKey();
-        connections.dispatch(site, now, outcomes);
-        outcomes.returned(
-            claimLimiter.arrived(site, entry.getValue(), now), DomainClaimLimiter.SURPLUS);
-        scheduler.removeIfEmpty(site);
-      }
-      connections.openMore();
     }
-    outcomes.report(resources.recorder());
   }
 
   @GuardedBy("lock")
@@ -500,22 +501,22 @@ public final class Zone
 
   /** Replaces the suspensions. Returns the waiting claims that are suspended now. */
   public void suspend(SuspensionCheck fresh) {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      suspensions = fresh;
-      long now = System.nanoTime();
-      for (Site site : List.copyOf(sites.all())) {
-        Optional<String> suspended = fresh.site(site.route().hostNames());
-        if (suspended.isPresent()) {
-          returnSuspended(site.drain(), suspended.get());
-        } else {
-          outcomes.returned(site.takeIf(claim -> fresh.isSuspended(claim.claim())), SUSPENDED);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        suspensions = fresh;
+        long now = System.nanoTime();
+        for (Site site : List.copyOf(sites.all())) {
+          Optional<String> suspended = fresh.site(site.route().hostNames());
+          if (suspended.isPresent()) {
+            returnSuspended(site.drain(), suspended.get());
+          } else {
+            outcomes.returned(site.takeIf(claim -> fresh.isSuspended(claim.claim())), SUSPENDED);
+          }
+          connections.dispatch(site, now, outcomes);
+          scheduler.removeIfEmpty(site);
         }
-        connections.dispatch(site, now, outcomes);
-        scheduler.removeIfEmpty(site);
       }
     }
-    outcomes.report(resources.recorder());
   }
 
   /** Lets all sites connect again at once. */
@@ -534,40 +535,40 @@ public final class Zone
 
   /** Returns claims that match and wait for a connection to the queue. */
   public void returnWaiting(Predicate<Claim> condition, SmtpReply reason) {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      long now = System.nanoTime();
-      for (Site site : List.copyOf(sites.all())) {
-        List<ActiveClaim> matching = site.takeIf(claim -> condition.test(claim.claim()));
-        if (!matching.isEmpty()) {
-          outcomes.returned(matching, reason);
-          connections.dispatch(site, now, outcomes);
-          scheduler.removeIfEmpty(site);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        long now = System.nanoTime();
+        for (Site site : List.copyOf(sites.all())) {
+          List<ActiveClaim> matching = site.takeIf(claim -> condition.test(claim.claim()));
+          if (!matching.isEmpty()) {
+            outcomes.returned(matching, reason);
+            connections.dispatch(site, now, outcomes);
+            scheduler.removeIfEmpty(site);
+          }
         }
       }
     }
-    outcomes.report(resources.recorder());
   }
 
   /** Reviews the sites that are due: time alone may have changed something for them. */
   private void review() {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      if (connections.isStopping()) {
-        return;
-      }
-      long now = System.nanoTime();
-      List<Site> due = reviews.take(now);
-      for (Site site : due) {
-        sites.clearReachedLimits(site);
-        connections.dispatchOnReview(site, now, outcomes);
-      }
-      connections.openMore();
-      for (Site site : due) {
-        review(site, now, outcomes);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        if (connections.isStopping()) {
+          return;
+        }
+        long now = System.nanoTime();
+        List<Site> due = reviews.take(now);
+        for (Site site : due) {
+          sites.clearReachedLimits(site);
+          connections.dispatchOnReview(site, now, outcomes);
+        }
+        connections.openMore();
+        for (Site site : due) {
+          review(site, now, outcomes);
+        }
       }
     }
-    outcomes.report(resources.recorder());
   }
 
   @GuardedBy("lock")
@@ -636,32 +637,32 @@ public final class Zone
    * all waiting claims return to the queue.
    */
   public void update(ZoneAssignment fresh) {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      boolean moved =
-          !fresh.config().hosts().equals(assignment.config().hosts())
-              || fresh.config().port() != assignment.config().port()
-              || !fresh.config().security().equals(assignment.config().security());
-      assignment = fresh;
-      connections.endThoseWithoutAddress();
-      followSources();
-      scheduler.connectionsMax(fresh.connections() - inherited);
-      SiteRegistry.Changes changes = sites.follow(fresh);
-      long now = System.nanoTime();
-      changes.replaced().forEach(site -> claimLimiter.free(site, now));
-      claimLimiter.wants(claimsWanted());
-      if (moved || connections.closedReason().isPresent()) {
-        SmtpReply reason = moved ? CHANGED : connections.closedReason().orElse(CHANGED);
-        changes.moving().forEach(moving -> outcomes.returned(List.of(moving.claim()), reason));
-        outcomes.returned(drainAll(), reason);
-        claimLimiter.freeAll();
-        connections.endAttemptsIfLent();
-      } else {
-        applySiteChanges(changes, now, outcomes);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        boolean moved =
+            !fresh.config().hosts().equals(assignment.config().hosts())
+                || fresh.config().port() != assignment.config().port()
+                || !fresh.config().security().equals(assignment.config().security());
+        assignment = fresh;
+        connections.endThoseWithoutAddress();
+        followSources();
+        scheduler.connectionsMax(fresh.connections() - inherited);
+        SiteRegistry.Changes changes = sites.follow(fresh);
+        long now = System.nanoTime();
+        changes.replaced().forEach(site -> claimLimiter.free(site, now));
+        claimLimiter.wants(claimsWanted());
+        if (moved || connections.closedReason().isPresent()) {
+          SmtpReply reason = moved ? CHANGED : connections.closedReason().orElse(CHANGED);
+          changes.moving().forEach(moving -> outcomes.returned(List.of(moving.claim()), reason));
+          outcomes.returned(drainAll(), reason);
+          claimLimiter.freeAll();
+          connections.endAttemptsIfLent();
+        } else {
+          applySiteChanges(changes, now, outcomes);
+        }
+        connections.openMore();
       }
-      connections.openMore();
     }
-    outcomes.report(resources.recorder());
   }
 
   @GuardedBy("lock")
@@ -714,15 +715,15 @@ public final class Zone
    * @return completes when the last claim has its outcome
    */
   public CompletableFuture<Void> stop() {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      connections.stop();
-      reviews.close();
-      outcomes.returned(drainAll(), connections.closedReason().orElseThrow());
-      claimLimiter.wants(0);
-      claimLimiter.freeAll();
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        connections.stop();
+        reviews.close();
+        outcomes.returned(drainAll(), connections.closedReason().orElseThrow());
+        claimLimiter.wants(0);
+        claimLimiter.freeAll();
+      }
     }
-    outcomes.report(resources.recorder());
     return openClaims.drained();
   }
 
@@ -819,20 +820,20 @@ public final class Zone
       @Override
       public void onFailed(ConnectionAttempt.Failure failure, SmtpReply reply, String host) {
         resources.metrics().missed(name, failure);
-        PendingOutcomes outcomes = new PendingOutcomes();
-        synchronized (lock) {
-          connections.onConnectFailed(opening, failure, reply, host, System.nanoTime(), outcomes);
+        try (var outcomes = new PendingOutcomes(resources.recorder())) {
+          synchronized (lock) {
+            connections.onConnectFailed(opening, failure, reply, host, System.nanoTime(), outcomes);
+          }
         }
-        outcomes.report(resources.recorder());
       }
 
       @Override
       public void onLeaseLost(SmtpReply reason) {
-        PendingOutcomes outcomes = new PendingOutcomes();
-        synchronized (lock) {
-          connections.onLeaseLost(opening, reason, System.nanoTime(), outcomes);
+        try (var outcomes = new PendingOutcomes(resources.recorder())) {
+          synchronized (lock) {
+            connections.onLeaseLost(opening, reason, System.nanoTime(), outcomes);
+          }
         }
-        outcomes.report(resources.recorder());
       }
     };
   }
@@ -966,21 +967,21 @@ public final class Zone
 
   @Override
   public void proceed(PooledConnection pooled, boolean accepted, boolean exhausted) {
-    PendingOutcomes outcomes = new PendingOutcomes();
     Runnable next;
-    synchronized (lock) {
-      next = connections.next(pooled, accepted, exhausted, System.nanoTime(), outcomes);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        next = connections.next(pooled, accepted, exhausted, System.nanoTime(), outcomes);
+      }
     }
-    outcomes.report(resources.recorder());
     next.run();
   }
 
   private void onClosed(PooledConnection pooled) {
-    PendingOutcomes outcomes = new PendingOutcomes();
-    synchronized (lock) {
-      connections.onClosed(pooled, System.nanoTime(), outcomes);
+    try (var outcomes = new PendingOutcomes(resources.recorder())) {
+      synchronized (lock) {
+        connections.onClosed(pooled, System.nanoTime(), outcomes);
+      }
     }
-    outcomes.report(resources.recorder());
   }
 
   @Override
@@ -1003,11 +1004,11 @@ public final class Zone
       if (pooled.proven && refusal.isEmpty()) {
         return;
       }
-      PendingOutcomes outcomes = new PendingOutcomes();
-      synchronized (lock) {
-        connections.onMailAnswered(pooled, sender, refusal, System.nanoTime(), outcomes);
+      try (var outcomes = new PendingOutcomes(resources.recorder())) {
+        synchronized (lock) {
+          connections.onMailAnswered(pooled, sender, refusal, System.nanoTime(), outcomes);
+        }
       }
-      outcomes.report(resources.recorder());
     }
 
     @Override
@@ -1058,40 +1059,39 @@ public final class Zone
         onDeferred(recipients, reply);
         return;
       }
-      PendingOutcomes outcomes = new PendingOutcomes();
-      if (hasOtherFamily && isAboutSource(classification)) {
-        synchronized (lock) {
-          connections.tryOtherFamily(pooled, recipients, reply, System.nanoTime(), outcomes);
-        }
-        outcomes.report(resources.recorder());
-        return;
-      }
-      if (classification.category() == ReplyCategory.GREYLISTED) {
-        synchronized (lock) {
-          connections.onGreylisted(pooled, recipients.size());
-        }
-      }
-      switch (classification.action()) {
-        case BOUNCE -> outcomes.bounced(recipients, reply, route);
-        case DEFER -> defer(recipients, reply, classification, outcomes);
-        case SLOW_DOWN -> {
+      try (var outcomes = new PendingOutcomes(resources.recorder())) {
+        if (hasOtherFamily && isAboutSource(classification)) {
           synchronized (lock) {
-            connections.slowDown(pooled, reply, System.nanoTime());
+            connections.tryOtherFamily(pooled, recipients, reply, System.nanoTime(), outcomes);
           }
-          outcomes.deferred(recipients, reply, route);
+          return;
         }
-        case SWITCH_SOURCE -> outcomes.refused(switchSource(recipients, outcomes), reply, route);
-        case PAUSE_SOURCE -> {
-          if (concernsOthers) {
+        if (classification.category() == ReplyCategory.GREYLISTED) {
+          synchronized (lock) {
+            connections.onGreylisted(pooled, recipients.size());
+          }
+        }
+        switch (classification.action()) {
+          case BOUNCE -> outcomes.bounced(recipients, reply, route);
+          case DEFER -> defer(recipients, reply, classification, outcomes);
+          case SLOW_DOWN -> {
             synchronized (lock) {
-              connections.onBlocklisted(pooled, recipients, reply, System.nanoTime(), outcomes);
+              connections.slowDown(pooled, reply, System.nanoTime());
             }
-          } else {
-            outcomes.deferred(switchSource(recipients, outcomes), reply, route);
+            outcomes.deferred(recipients, reply, route);
+          }
+          case SWITCH_SOURCE -> outcomes.refused(switchSource(recipients, outcomes), reply, route);
+          case PAUSE_SOURCE -> {
+            if (concernsOthers) {
+              synchronized (lock) {
+                connections.onBlocklisted(pooled, recipients, reply, System.nanoTime(), outcomes);
+              }
+            } else {
+              outcomes.deferred(switchSource(recipients, outcomes), reply, route);
+            }
           }
         }
       }
-      outcomes.report(resources.recorder());
     }
 
     /** Returns the recipients for which there is no other source. */
@@ -1117,9 +1117,9 @@ public final class Zone
 
     @Override
     public void onLost(List<ActiveClaim> recipients, SmtpReply reason) {
-      PendingOutcomes outcomes = new PendingOutcomes();
-      outcomes.refused(tryAnotherHost(recipients, reason, outcomes), reason, connection.route());
-      outcomes.report(resources.recorder());
+      try (var outcomes = new PendingOutcomes(resources.recorder())) {
+        outcomes.refused(tryAnotherHost(recipients, reason, outcomes), reason, connection.route());
+      }
     }
 
     /** Returns the recipients that cannot be sent to another host of the site. */
@@ -1135,11 +1135,11 @@ public final class Zone
 
     @Override
     public void onRetryNow(ActiveClaim recipient) {
-      PendingOutcomes outcomes = new PendingOutcomes();
-      synchronized (lock) {
-        connections.retryNow(pooled, recipient, System.nanoTime(), outcomes);
+      try (var outcomes = new PendingOutcomes(resources.recorder())) {
+        synchronized (lock) {
+          connections.retryNow(pooled, recipient, System.nanoTime(), outcomes);
+        }
       }
-      outcomes.report(resources.recorder());
     }
 
     @Override
