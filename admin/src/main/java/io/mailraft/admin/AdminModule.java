@@ -6,7 +6,6 @@ import io.mailraft.admin.check.DeliveryProbes;
 import io.mailraft.admin.check.DomainCheck;
 import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.admin.check.HeloNames;
-import io.mailraft.admin.check.ObservedSubmissions;
 import io.mailraft.admin.check.RecipientProbe;
 import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.admin.document.RewritingRpc;
@@ -23,6 +22,7 @@ import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.ingress.http.SingleSignOnCalls;
+import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.srs.SrsSenders;
@@ -102,9 +102,9 @@ public final class AdminModule {
     return audit;
   }
 
-  /** Returns uploads whose sender domains are checked daily. */
-  public MessageSubmission observe(MessageSubmission uploads) {
-    return new ObservedSubmissions(uploads, domainMonitor::onUse);
+  /** Adds the sender domain of a message to those that are checked daily. Does not block. */
+  public void onSenderDomain(String domain) {
+    domainMonitor.onUse(domain);
   }
 
   /**
@@ -113,7 +113,8 @@ public final class AdminModule {
    * @param settings returns the settings of the node that are in force
    * @param uploads uploads of test messages
    */
-  public AdminServices createServices(Supplier<List<Setting>> settings, MessageSubmission uploads) {
+  public AdminServices createServices(
+      Supplier<List<Setting>> settings, MessageSubmission uploads, SubmissionRules rules) {
     BackupService backups =
         new BackupService(context.config(), queue, security.secretsKey(), context.clock(), version);
     TrafficService traffic =
@@ -127,6 +128,7 @@ public final class AdminModule {
             new TestMessages(
                 context.config(),
                 uploads,
+                rules,
                 context.router(),
                 policy.hooks()::acquire,
                 policy.access(),

@@ -2,21 +2,63 @@ package io.mailraft.ingress;
 
 import com.google.common.collect.Sets;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.grants.QuotaReservation;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.statistics.SenderActions.Restriction;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Rules for the messages of clients, from the cluster document and the queue. */
-final class ClusterSubmissionRules implements SubmissionRules {
-  private final Queue queue;
-  private final Function<String, Set<String>> accountFields;
+/**
+ * Rules for the messages of clients, from the cluster document and the queue. The callbacks must
+ * not block.
+ *
+ * @param accountFields returns the header fields that the webhooks of an account ask for
+ * @param onDomain receives the sender domains of each charged message
+ * @param onRefused receives each refusal
+ */
+public record ClusterSubmissionRules(
+    Queue queue,
+    Function<String, Set<String>> accountFields,
+    Consumer<String> onDomain,
+    Consumer<QueueException> onRefused)
+    implements SubmissionRules {
+  @Override
+  public List<NotificationSettings.Reason> notificationReasons() {
+    return queue.settings().orElse(ClusterDocumentSettings.NONE).notifications().byDefault();
+  }
 
-  ClusterSubmissionRules(Queue queue, Function<String, Set<String>> accountFields) {
-    this.queue = queue;
-    this.accountFields = accountFields;
+  @Override
+  public boolean forwards(String senderDomain, String zone) {
+    return queue.settings().filter(current -> current.forwards(senderDomain, zone)).isPresent();
+  }
+
+  @Override
+  public void checkAccount(String account) throws QueueException {
+    try {
+      queue.checkAccount(account);
+    } catch (QueueException e) {
+      onRefused.accept(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
+      throws QueueException {
+    try {
+      QuotaReservation reservation = queue.charge(account, senderDomains, recipients);
+      senderDomains.forEach(onDomain);
+      return reservation;
+    } catch (QueueException e) {
+      onRefused.accept(e);
+      throw e;
+    }
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.mailraft.ingress.smtp.SessionLimit;
 import io.mailraft.ingress.smtp.SmtpEvents;
 import io.mailraft.ingress.smtp.SmtpListener;
 import io.mailraft.ingress.submission.SubmissionPath;
+import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
@@ -26,7 +27,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -53,8 +53,6 @@ public final class IngressModule {
    * @param uploads uploads of messages to the queue
    * @param events returns the receiver of the events of the SMTP listener with a name
    * @param audit records changes of the suppression list, and of keys and webhooks
-   * @param webhookFields returns the header fields that the webhooks of the account with an id ask
-   *     for; does not block
    * @throws IOException if the certificate of a listener cannot be used
    */
   public IngressModule(
@@ -63,7 +61,7 @@ public final class IngressModule {
       MessageSubmission uploads,
       Function<String, SmtpEvents> events,
       SuppressionAccess.Audit audit,
-      Function<String, Set<String>> webhookFields)
+      SubmissionRules rules)
       throws IOException {
     this.context = context;
     this.access = policy.access();
@@ -78,7 +76,7 @@ public final class IngressModule {
             context.clock(),
             HeapBudget.ofHeap(),
             policy.hooks()::acquire,
-            new ClusterSubmissionRules(context.queue(), webhookFields));
+            rules);
     this.api = new HttpApi(context, policy, path, audit);
     for (SmtpConfig listener : config.smtp()) {
       add(listener, path, EmailAddresses::domainOf, access.security(listener.tls()));

@@ -34,9 +34,11 @@ import io.mailraft.delivery.reply.ShippedRules;
 import io.mailraft.feedback.FeedbackModule;
 import io.mailraft.feedback.report.EnvelopeSenders;
 import io.mailraft.feedback.report.SignedReturnPaths;
+import io.mailraft.ingress.ClusterSubmissionRules;
 import io.mailraft.ingress.ConnectionShedder;
 import io.mailraft.ingress.IngressModule;
 import io.mailraft.ingress.submission.LimitedSubmission;
+import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.node.adapter.DemandAdapter;
 import io.mailraft.node.adapter.NextHopAdapter;
 import io.mailraft.node.adapter.OwnListeners;
@@ -128,6 +130,7 @@ public final class Node implements AutoCloseable {
   private final AdminModule admin;
   private final IngressModule ingress;
   private final MessageSubmission uploads;
+  private final SubmissionRules rules;
   private final NodeMetrics nodeMetrics;
   private final ReceiverMetrics receiverMetrics = new ReceiverMetrics(metrics);
   private final ClusterLog clusterLog;
@@ -202,23 +205,22 @@ public final class Node implements AutoCloseable {
 
     this.nodeMetrics = new NodeMetrics(metrics, queue, delivery::sites, logs::dropped, clock);
     this.clusterLog = new ClusterLog(context.node(), queue);
-    MessageSubmission metered =
+    this.uploads =
         new MeteredUploads(
             new LimitedSubmission(
                 queue, new OverloadDetector(delivery)::detect, queue::weight, metrics),
             nodeMetrics::accepted,
             clusterLog.acceptance()::onRefused,
             System::nanoTime);
-    this.uploads = admin.observe(metered);
+    this.rules =
+        new ClusterSubmissionRules(
+            queue,
+            feedback::webhookFields,
+            admin::onSenderDomain,
+            clusterLog.acceptance()::onRefused);
     this.ingress =
-        new IngressModule(
-            context,
-            policy,
-            uploads,
-            nodeMetrics::smtp,
-            admin.audit()::add,
-            feedback::webhookFields);
-    feedback.addReportListener(ingress, metered);
+        new IngressModule(context, policy, uploads, nodeMetrics::smtp, admin.audit()::add, rules);
+    feedback.addReportListener(ingress, uploads);
 
     this.sourceAddresses =
         new SourceAddressWatcher(
@@ -385,7 +387,7 @@ public final class Node implements AutoCloseable {
    * calls.
    */
   private HttpServers openHttp() throws IOException {
-    AdminServices services = admin.createServices(settings::inForce, uploads);
+    AdminServices services = admin.createServices(settings::inForce, uploads, rules);
     HttpServers servers =
         new HttpServers(
             config.http(),

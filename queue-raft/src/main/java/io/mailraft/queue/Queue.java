@@ -18,7 +18,6 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.NextHopState;
@@ -469,21 +468,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
   }
 
   @Override
-  public Upload begin() throws QueueException {
-    return open(Optional.empty());
-  }
-
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
-    return open(Optional.of(key));
-  }
-
-  @Override
   public Optional<MessageId> findByIdempotencyKey(RequestKey key) throws QueueException {
     return uploads.findByIdempotencyKey(key);
   }
 
-  private Upload open(Optional<RequestKey> key) throws QueueException {
+  @Override
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
     if (!accepting) {
       throw new QueueException(Reason.STOPPING, "this node is stopping");
     }
@@ -494,24 +484,32 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return uploads.open(key);
   }
 
-  @Override
-  public List<NotificationSettings.Reason> notificationReasons() {
-    return settings().orElse(ClusterDocumentSettings.NONE).notifications().byDefault();
-  }
-
-  @Override
-  public boolean forwards(String senderDomain, String zone) {
-    return settings().filter(current -> current.forwards(senderDomain, zone)).isPresent();
-  }
-
-  @Override
+  /**
+   * Checks that an account may send now. Called before the content is received, so that a client
+   * does not send it in vain.
+   *
+   * @param account the authenticated account; empty if none
+   * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended
+   */
   public void checkAccount(String account) throws QueueException {
     if (cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, account).isPresent()) {
       throw new QueueException(Reason.SUSPENDED, "account " + account + " is suspended");
     }
   }
 
-  @Override
+  /**
+   * Charges a message to the quotas of its account and its sender domains. Called immediately
+   * before the commit. The caller returns the charge if the message is certainly not stored, or if
+   * an earlier request stored the message.
+   *
+   * @param account the user in the form of {@link io.mailraft.queue.model.MessageOwner}; empty if
+   *     none, in which case no account quota applies
+   * @param senderDomains domains in the form of {@link io.mailraft.config.value.DomainName}
+   * @param recipients number of deliveries of the message
+   * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended, {@code
+   *     OVER_QUOTA} if a quota is exhausted in the current window; with the reasons of {@link
+   *     #begin} if the control leader does not answer in time
+   */
   public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
       throws QueueException {
     checkAccount(AccountIds.userName(account));

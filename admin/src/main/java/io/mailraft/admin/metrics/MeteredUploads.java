@@ -2,17 +2,17 @@ package io.mailraft.admin.metrics;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.submit.ForwardingSubmission;
+import io.mailraft.queue.submit.ForwardingUpload;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Upload;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -55,12 +55,7 @@ public final class MeteredUploads extends ForwardingSubmission {
   }
 
   @Override
-  public Upload begin() throws QueueException {
-    return new MeteredUpload(reported(queue::begin));
-  }
-
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
     return new MeteredUpload(reported(() -> queue.begin(key)));
   }
 
@@ -77,22 +72,6 @@ public final class MeteredUploads extends ForwardingSubmission {
       refusals.accept(e);
       throw e;
     }
-  }
-
-  @Override
-  public void checkAccount(String account) throws QueueException {
-    try {
-      queue.checkAccount(account);
-    } catch (QueueException e) {
-      refusals.accept(e);
-      throw e;
-    }
-  }
-
-  @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
-      throws QueueException {
-    return reported(() -> queue.charge(account, senderDomains, recipients));
   }
 
   private final class MeteredUpload extends ForwardingUpload {

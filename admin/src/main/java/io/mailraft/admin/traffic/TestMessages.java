@@ -11,6 +11,7 @@ import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.ingress.submission.SubmissionPath;
+import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
@@ -51,6 +52,7 @@ public final class TestMessages {
   private final SmtpConfig limits;
   private final String node;
   private final MessageSubmission uploads;
+  private final SubmissionRules submissionRules;
   private final Supplier<Router> router;
   private final Supplier<HookChain> hooks;
   private final AccessControl access;
@@ -65,6 +67,7 @@ public final class TestMessages {
   public TestMessages(
       MailraftConfig config,
       MessageSubmission uploads,
+      SubmissionRules submissionRules,
       Supplier<Router> router,
       Supplier<HookChain> hooks,
       AccessControl access,
@@ -72,6 +75,7 @@ public final class TestMessages {
     this.limits = config.smtp().getFirst();
     this.node = config.node().id();
     this.uploads = uploads;
+    this.submissionRules = submissionRules;
     this.router = router;
     this.hooks = hooks;
     this.access = access;
@@ -105,7 +109,7 @@ public final class TestMessages {
             limits,
             true,
             false,
-            new SubmissionPath(node, uploads, rules::route, clock, heap, hooks));
+            new SubmissionPath(node, uploads, rules::route, clock, heap, hooks, submissionRules));
     SubmissionOptions options = new SubmissionOptions(List.of(), "", 0, 0, zone, Optional.empty());
     SenderRights rights =
         account
@@ -121,9 +125,9 @@ public final class TestMessages {
             "",
             true,
             rights);
-    try (HookChain chain = hooks.get();
-        HeapReservation share = heap.share(LISTENER);
+    try (HeapReservation share = heap.share(LISTENER);
         IncomingMessage message = new IncomingMessage(context, limits.hostname(), options, share)) {
+      HookChain chain = message.hooks();
       HookDecision decision =
           client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);
       RecipientAddress recipient =

@@ -2,20 +2,17 @@ package io.mailraft.feedback.notification;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.ingress.submission.SigningDecision;
-import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.shard.row.OpenNotification;
+import io.mailraft.queue.submit.ForwardingUpload;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Notifications;
 import io.mailraft.queue.submit.Upload;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Entry point to the queue for one notification. Its record also closes the notification. Quotas do
@@ -37,68 +34,14 @@ final class NotificationUploads implements MessageSubmission {
   }
 
   @Override
-  public Upload begin() throws QueueException {
-    Upload upload = notifications.begin(notification);
-    return new Upload() {
-      @Override
-      public MessageId id() {
-        return upload.id();
-      }
-
-      @Override
-      public void write(ByteBuffer bytes) throws QueueException {
-        upload.write(bytes);
-      }
-
-      @Override
-      public long bytes() {
-        return upload.bytes();
-      }
-
-      @Override
-      public Optional<MessageId> findOriginal() {
-        return Optional.empty();
-      }
-
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
+    return new ForwardingUpload(notifications.begin(notification)) {
       @Override
       public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
         Envelope.Builder stored = envelope.toBuilder().setNotification(notification.ref());
         unsigned.map(SigningDecision::never).ifPresent(stored::setSigning);
         return upload.commit(stored.build(), recipients);
       }
-
-      @Override
-      public void close() {
-        upload.close();
-      }
     };
-  }
-
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
-    throw new UnsupportedOperationException("notifications have no idempotency keys");
-  }
-
-  @Override
-  public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
-    return Optional.empty();
-  }
-
-  @Override
-  public List<NotificationSettings.Reason> notificationReasons() {
-    return List.of();
-  }
-
-  @Override
-  public boolean forwards(String senderDomain, String zone) {
-    return false;
-  }
-
-  @Override
-  public void checkAccount(String account) {}
-
-  @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients) {
-    return QuotaReservation.NONE;
   }
 }

@@ -2,18 +2,16 @@ package io.mailraft.feedback.report;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.feedback.NotificationSettings;
-import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
+import io.mailraft.queue.submit.ForwardingUpload;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Upload;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Destination of the mail that the listener for reports accepts.
@@ -35,52 +33,17 @@ public final class ReportSubmission implements MessageSubmission {
   }
 
   @Override
-  public Upload begin() throws QueueException {
-    return new ReportUpload(queue.begin());
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
+    return new ReportUpload(queue.begin(key));
   }
 
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
-    throw new IllegalStateException("mail over SMTP has no idempotency key");
-  }
+  private final class ReportUpload extends ForwardingUpload {
 
-  @Override
-  public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
-    return Optional.empty();
-  }
-
-  /** Nobody is notified if a forwarded report cannot be delivered. */
-  @Override
-  public List<NotificationSettings.Reason> notificationReasons() {
-    return List.of();
-  }
-
-  @Override
-  public boolean forwards(String senderDomain, String zone) {
-    return false;
-  }
-
-  @Override
-  public void checkAccount(String account) {}
-
-  /** Reports do not count towards quotas, because their senders have no accounts here. */
-  @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients) {
-    return QuotaReservation.NONE;
-  }
-
-  private final class ReportUpload implements Upload {
-    private final Upload upload;
     private byte[] beginning = new byte[0];
     private int length;
 
     ReportUpload(Upload upload) {
-      this.upload = upload;
-    }
-
-    @Override
-    public MessageId id() {
-      return upload.id();
+      super(upload);
     }
 
     @Override
@@ -97,16 +60,6 @@ public final class ReportSubmission implements MessageSubmission {
       upload.write(bytes);
     }
 
-    @Override
-    public long bytes() {
-      return upload.bytes();
-    }
-
-    @Override
-    public Optional<MessageId> findOriginal() {
-      return Optional.empty();
-    }
-
     /**
      * Processes the mail. The id is that of the forwarded mail, or else of the original message.
      */
@@ -114,11 +67,6 @@ public final class ReportSubmission implements MessageSubmission {
     public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
       return processor.process(
           recipients.getFirst().getAddress(), Arrays.copyOf(beginning, length), envelope, upload);
-    }
-
-    @Override
-    public void close() {
-      upload.close();
     }
   }
 }

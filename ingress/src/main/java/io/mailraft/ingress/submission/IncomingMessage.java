@@ -105,6 +105,11 @@ public final class IncomingMessage implements AutoCloseable {
     return hooks.hasMessageHooks();
   }
 
+  /** Returns the one version of the hooks for this message. It is closed with the message. */
+  public HookChain hooks() {
+    return hooks;
+  }
+
   /**
    * Names the envelope before the content, so that hooks can decide about the header section as
    * soon as it is complete. Otherwise, the whole content is stored first if {@link #hasHooks}.
@@ -179,11 +184,7 @@ public final class IncomingMessage implements AutoCloseable {
       throw new InvalidContentException(Fault.MAIL_LOOP);
     }
     byte[] early = headers.firstBodyLine();
-    reserved =
-        Optional.of(
-            options.key().isPresent()
-                ? context.uploads().begin(options.key().get())
-                : context.uploads().begin());
+    reserved = Optional.of(context.uploads().begin(options.key()));
     if (!hasHooks()) {
       beginUpload().write(headers.bytes());
       body.update(early, 0, early.length);
@@ -391,7 +392,7 @@ public final class IncomingMessage implements AutoCloseable {
     String domain = EmailAddresses.domainOf(sender).orElse("");
     return !sender.isEmpty()
         && recipients.stream()
-            .anyMatch(recipient -> context.uploads().forwards(domain, recipient.getZone()));
+            .anyMatch(recipient -> context.rules().forwards(domain, recipient.getZone()));
   }
 
   /** Returns the tags of the request and of the header section. */
@@ -471,8 +472,7 @@ public final class IncomingMessage implements AutoCloseable {
       }
       QuotaReservation reservation;
       try {
-        reservation =
-            context.uploads().charge(envelope.getUser(), senderDomains, recipients.size());
+        reservation = context.charge(envelope.getUser(), senderDomains, recipients.size());
       } catch (QueueException e) {
         // The first request, possibly on another node, may have used up the quota a moment ago.
         first = e.reason() == Reason.OVER_QUOTA ? complete.findOriginal() : first;

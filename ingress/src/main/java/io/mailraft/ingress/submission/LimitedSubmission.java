@@ -7,6 +7,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.submit.ForwardingSubmission;
+import io.mailraft.queue.submit.ForwardingUpload;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.runtime.flow.Flow;
@@ -15,6 +16,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
@@ -44,12 +46,7 @@ public final class LimitedSubmission extends ForwardingSubmission {
   }
 
   @Override
-  public Upload begin() throws QueueException {
-    return limited(queue.begin());
-  }
-
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
     return limited(queue.begin(key));
   }
 

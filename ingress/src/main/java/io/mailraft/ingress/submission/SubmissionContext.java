@@ -3,6 +3,7 @@ package io.mailraft.ingress.submission;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.policy.hook.HookChain;
+import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -10,6 +11,8 @@ import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.memory.HeapBudget;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Objects and limits that all submissions of one listener share. Thread-safe. */
@@ -20,6 +23,8 @@ public final class SubmissionContext {
   private final boolean scheduleByDate;
   private final SubmissionPath path;
   private final IdempotencyLocks idempotencyLocks;
+  private final MessageSubmission uploads;
+  private final Consumer<QuotaReservation> onCharge;
 
   /**
    * @param listener name of the listener in envelopes
@@ -33,22 +38,27 @@ public final class SubmissionContext {
       boolean hideClientAddress,
       boolean scheduleByDate,
       SubmissionPath path) {
-    this(listener, limits, hideClientAddress, scheduleByDate, path, new IdempotencyLocks());
-  }
-
-  private SubmissionContext(
-      String listener,
-      SmtpConfig limits,
-      boolean hideClientAddress,
-      boolean scheduleByDate,
-      SubmissionPath path,
-      IdempotencyLocks idempotencyLocks) {
-    this.idempotencyLocks = idempotencyLocks;
+    this.idempotencyLocks = new IdempotencyLocks();
+    this.uploads = path.uploads();
+    this.onCharge = _ -> {};
     this.listener = listener;
     this.limits = limits;
     this.hideClientAddress = hideClientAddress;
     this.scheduleByDate = scheduleByDate;
     this.path = path;
+  }
+
+  /** Copies a context for a caller that delays the commit, and may have to return the charge. */
+  public SubmissionContext(
+      SubmissionContext base, MessageSubmission uploads, Consumer<QuotaReservation> onCharge) {
+    this.idempotencyLocks = base.idempotencyLocks;
+    this.uploads = uploads;
+    this.onCharge = onCharge;
+    this.listener = base.listener;
+    this.limits = base.limits;
+    this.hideClientAddress = base.hideClientAddress;
+    this.scheduleByDate = base.scheduleByDate;
+    this.path = base.path;
   }
 
   /** Returns the current hooks. The caller closes them after the last call. */
@@ -79,7 +89,7 @@ public final class SubmissionContext {
    * @throws QueueException with the reason {@code SUSPENDED} if the client's account is suspended
    */
   public void checkAccount(ClientInfo client) throws QueueException {
-    path.uploads().checkAccount(AccountIds.userName(client.user()));
+    path.rules().checkAccount(AccountIds.userName(client.user()));
   }
 
   /**
@@ -102,7 +112,7 @@ public final class SubmissionContext {
    * @param automatic whether the message was sent by a program, which a delay does not concern
    */
   String conditions(boolean automatic) {
-    return path.uploads().notificationReasons().stream()
+    return path.rules().notificationReasons().stream()
         .filter(reason -> !automatic || reason == NotificationSettings.Reason.FAILURE)
         .map(Enum::name)
         .collect(Collectors.joining(","));
@@ -126,25 +136,14 @@ public final class SubmissionContext {
 
   /** Returns the entry point to the queue. */
   public MessageSubmission uploads() {
-    return path.uploads();
+    return uploads;
   }
 
-  /** Returns this context with another entry point to the queue. */
-  public SubmissionContext with(MessageSubmission uploads) {
-    return new SubmissionContext(
-        listener,
-        limits,
-        hideClientAddress,
-        scheduleByDate,
-        new SubmissionPath(
-            path.node(),
-            uploads,
-            path.zones(),
-            path.clock(),
-            path.heap(),
-            path.hooks(),
-            path.rules()),
-        idempotencyLocks);
+  QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
+      throws QueueException {
+    QuotaReservation reservation = rules().charge(account, senderDomains, recipients);
+    onCharge.accept(reservation);
+    return reservation;
   }
 
   SubmissionRules rules() {

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * @param clock clock for Date fields and the time of acceptance
  * @param heap memory budget for messages that are being received
  * @param hooks returns the current hooks, which the caller closes
- * @param rules rules for priorities, header fields and lists
+ * @param rules rules for quotas, priorities, header fields and lists
  */
 public record SubmissionPath(
     String node,
@@ -26,7 +26,7 @@ public record SubmissionPath(
     HeapBudget heap,
     Supplier<HookChain> hooks,
     SubmissionRules rules) {
-  /** Creates a path without rules, for messages of operators. */
+  /** Creates a path without rules, for trials of the rewriting. */
   public SubmissionPath(
       String node,
       MessageSubmission uploads,

@@ -1,48 +1,58 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.feedback.NotificationSettings;
+import io.mailraft.queue.Queue;
+import io.mailraft.queue.grants.QuotaReservation;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.statistics.SenderActions.Restriction;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Settings and state of the cluster that decide what is stored with a message. Thread-safe. */
+/**
+ * Settings and state of the cluster that decide whether a message is accepted, and what is stored
+ * with it. The defaults are those for reports and for messages of the node itself. Thread-safe.
+ */
 public interface SubmissionRules {
-  /** Rules for reports and for messages of the node itself. */
-  SubmissionRules NONE =
-      new SubmissionRules() {
-        @Override
-        public Optional<String> chargeHighPriority(String account, int recipients) {
-          return Optional.empty();
-        }
+  /** The defaults. */
+  SubmissionRules NONE = new SubmissionRules() {};
 
-        @Override
-        public Set<String> keptFields(Optional<String> accountId) {
-          return Set.of();
-        }
+  /** Returns when senders get notifications who did not request others (RFC 3461). */
+  default List<NotificationSettings.Reason> notificationReasons() {
+    return List.of();
+  }
 
-        @Override
-        public boolean offersUnsubscribe() {
-          return false;
-        }
+  /** Returns whether mail of a sender domain is forwarded mail in a zone now (SRS). */
+  default boolean forwards(String senderDomain, String zone) {
+    return false;
+  }
 
-        @Override
-        public Restriction restriction(String account) {
-          return Restriction.NONE;
-        }
-      };
+  /** See {@link Queue#checkAccount}. */
+  default void checkAccount(String account) throws QueueException {}
 
-  /** See {@link io.mailraft.queue.Queue#chargeHighPriority}. */
-  Optional<String> chargeHighPriority(String account, int recipients);
+  /** See {@link Queue#charge}. */
+  default QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
+      throws QueueException {
+    return QuotaReservation.NONE;
+  }
 
-  /**
-   * Returns the names of the header fields that webhooks ask for, in lower case.
-   *
-   * @param accountId owner of the message
-   */
-  Set<String> keptFields(Optional<String> accountId);
+  /** See {@link Queue#chargeHighPriority}. */
+  default Optional<String> chargeHighPriority(String account, int recipients) {
+    return Optional.empty();
+  }
+
+  /** Returns the header fields that webhooks ask for in the mail of an owner, in lower case. */
+  default Set<String> keptFields(Optional<String> accountId) {
+    return Set.of();
+  }
 
   /** Returns whether recipients can unsubscribe from lists. */
-  boolean offersUnsubscribe();
+  default boolean offersUnsubscribe() {
+    return false;
+  }
 
   /** Returns what automatic actions change of the mail of the account with an id. */
-  Restriction restriction(String account);
+  default Restriction restriction(String account) {
+    return Restriction.NONE;
+  }
 }

@@ -61,7 +61,13 @@ final class Listener implements AutoCloseable {
         new SmtpListener(
             settings.config(),
             new SubmissionPath(
-                "n1", uploads, zones, InstantSource.fixed(NOW), settings.heap, settings.hooks),
+                "n1",
+                uploads,
+                zones,
+                InstantSource.fixed(NOW),
+                settings.heap,
+                settings.hooks,
+                uploads),
             Listener::domain,
             events,
             settings.security,

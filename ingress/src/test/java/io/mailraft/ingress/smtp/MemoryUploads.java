@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.feedback.NotificationSettings;
-import io.mailraft.queue.grants.QuotaReservation;
+import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
@@ -15,14 +15,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Queue in memory. Tests can make it refuse, fail and block. */
-public final class MemoryUploads implements MessageSubmission {
+public final class MemoryUploads implements MessageSubmission, SubmissionRules {
 
   /** Committed message. */
   record Stored(MessageId id, Envelope envelope, List<Recipient> recipients, ByteString content) {
@@ -62,11 +61,6 @@ public final class MemoryUploads implements MessageSubmission {
   }
 
   @Override
-  public boolean forwards(String senderDomain, String zone) {
-    return false;
-  }
-
-  @Override
   public void checkAccount(String account) throws QueueException {
     if (account.equals(suspendedAccount)) {
       throw new QueueException(QueueException.Reason.SUSPENDED, account);
@@ -74,26 +68,11 @@ public final class MemoryUploads implements MessageSubmission {
   }
 
   @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients) {
-    return QuotaReservation.NONE;
-  }
-
-  @Override
-  public Upload begin() throws QueueException {
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
     onBegin.run();
     begun.incrementAndGet();
     open.incrementAndGet();
     return new MemoryUpload(new MessageId(stems.incrementAndGet(), 7));
-  }
-
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
-    return begin(); // SMTP has no idempotency keys.
-  }
-
-  @Override
-  public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
-    return Optional.empty();
   }
 
   private final class MemoryUpload implements Upload {

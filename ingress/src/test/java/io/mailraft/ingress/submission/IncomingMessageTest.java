@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.node.BareNewline;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.grants.QuotaReservation;
@@ -87,10 +87,12 @@ class IncomingMessageTest {
                   (address, domain) ->
                       new ZoneDecision("default", RoutingRule.DEFAULT, "", List.of()),
               InstantSource.fixed(Instant.EPOCH),
-              heap));
+              heap,
+              () -> HookChain.NONE,
+              uploads));
 
   /** Queue with a quota of one message, which stores each idempotency key once. */
-  private static final class OneCharge implements MessageSubmission {
+  private static final class OneCharge implements MessageSubmission, SubmissionRules {
     final CountDownLatch charging = new CountDownLatch(1);
     final CountDownLatch maySay = new CountDownLatch(1);
     final AtomicInteger charged = new AtomicInteger();
@@ -100,32 +102,14 @@ class IncomingMessageTest {
     volatile Optional<MessageId> stored = Optional.empty();
 
     @Override
-    public Upload begin() {
+    public Upload begin(Optional<RequestKey> key) {
       return new OneUpload(new MessageId(stems.incrementAndGet(), 0));
-    }
-
-    @Override
-    public Upload begin(RequestKey key) {
-      return begin();
     }
 
     @Override
     public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
       return stored;
     }
-
-    @Override
-    public List<NotificationSettings.Reason> notificationReasons() {
-      return List.of();
-    }
-
-    @Override
-    public boolean forwards(String senderDomain, String zone) {
-      return false;
-    }
-
-    @Override
-    public void checkAccount(String account) {}
 
     @Override
     public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)

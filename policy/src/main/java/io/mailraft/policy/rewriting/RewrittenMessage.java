@@ -2,8 +2,6 @@ package io.mailraft.policy.rewriting;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.feedback.NotificationSettings;
-import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -12,7 +10,6 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Destination of one message that shows what would be queued. Nothing is stored, and no quota is
@@ -39,36 +36,8 @@ public final class RewrittenMessage implements MessageSubmission, Upload {
   }
 
   @Override
-  public Upload begin() {
+  public Upload begin(Optional<RequestKey> key) {
     return this;
-  }
-
-  @Override
-  public Upload begin(RequestKey key) {
-    return this;
-  }
-
-  @Override
-  public Optional<MessageId> findByIdempotencyKey(RequestKey key) {
-    return Optional.empty();
-  }
-
-  @Override
-  public List<NotificationSettings.Reason> notificationReasons() {
-    return List.of();
-  }
-
-  @Override
-  public boolean forwards(String senderDomain, String zone) {
-    return false;
-  }
-
-  @Override
-  public void checkAccount(String account) {}
-
-  @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int count) {
-    return QuotaReservation.NONE;
   }
 
   @Override

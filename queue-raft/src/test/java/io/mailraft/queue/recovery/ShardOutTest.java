@@ -314,7 +314,7 @@ final class ShardOutTest {
   }
 
   private static MessageId submit(Queue queue, RequestKey key) throws QueueException {
-    try (Upload upload = queue.begin(key)) {
+    try (Upload upload = queue.begin(Optional.of(key))) {
       upload.write(ByteBuffer.wrap(QueueCluster.body(100)));
       upload.commit(
           QueueCluster.envelope(),

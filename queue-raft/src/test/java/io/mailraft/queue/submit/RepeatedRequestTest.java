@@ -47,7 +47,7 @@ class RepeatedRequestTest {
   }
 
   private static MessageId submit(Queue queue, RequestKey key, int bytes) throws QueueException {
-    try (Upload upload = queue.begin(key)) {
+    try (Upload upload = queue.begin(Optional.of(key))) {
       upload.write(ByteBuffer.wrap(body(bytes)));
       return upload.commit(QueueCluster.envelope(), QueueCluster.recipients(1));
     }
@@ -79,7 +79,7 @@ class RepeatedRequestTest {
   }
 
   private static Optional<MessageId> first(Queue queue, RequestKey key) throws QueueException {
-    try (Upload upload = queue.begin(key)) {
+    try (Upload upload = queue.begin(Optional.of(key))) {
       upload.write(ByteBuffer.wrap(body(LARGE)));
       return upload.findOriginal();
     }
@@ -123,7 +123,7 @@ class RepeatedRequestTest {
       Queue queue = cluster.startAll().queue("n1");
       MessageId early = submit(queue, moving.get(0), 10);
       // This request is like one to a node that has not heard of the new shard yet.
-      try (Upload late = queue.begin(moving.get(1))) {
+      try (Upload late = queue.begin(Optional.of(moving.get(1)))) {
         late.write(ByteBuffer.wrap(QueueCluster.body(10)));
         assertThat(queue.members().addShards(2)).isTrue();
         cluster.awaitShards(2);

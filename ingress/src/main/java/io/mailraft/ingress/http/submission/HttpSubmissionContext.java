@@ -8,6 +8,7 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
+import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.security.account.Reservations;
@@ -15,6 +16,7 @@ import io.mailraft.security.auth.AccessControl;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -103,8 +105,12 @@ public record HttpSubmissionContext(
   }
 
   /** Returns the context for a message that is committed later. It does not count the message. */
-  public HttpSubmissionContext staging(MessageSubmission uploads) {
+  public HttpSubmissionContext staging(
+      MessageSubmission uploads, Consumer<QuotaReservation> onCharge) {
     return new HttpSubmissionContext(
-        context.with(uploads), listener, reserved, HttpAcceptMetrics.NONE);
+        new SubmissionContext(context, uploads, onCharge),
+        listener,
+        reserved,
+        HttpAcceptMetrics.NONE);
   }
 }

@@ -272,16 +272,11 @@ public final class StreamedSubmission implements AutoCloseable {
   }
 
   private HookDecision decision(ClientInfo clientInfo, MailEnvelope mail) throws HookException {
-    try (HookChain hooks = context.context().hooks()) {
-      return hooks.hasSenderHooks()
-          ? clientInfo.checkSender(
-              hooks,
-              context.context().listener(),
-              mail.sender(),
-              mail.smtpUtf8(),
-              HookDecision.NONE)
-          : HookDecision.NONE;
-    }
+    HookChain hooks = message.hooks();
+    return hooks.hasSenderHooks()
+        ? clientInfo.checkSender(
+            hooks, context.context().listener(), mail.sender(), mail.smtpUtf8(), HookDecision.NONE)
+        : HookDecision.NONE;
   }
 
   /**
@@ -292,23 +287,22 @@ public final class StreamedSubmission implements AutoCloseable {
   private List<RecipientAddress> recipients(
       ClientInfo clientInfo, MailEnvelope mail, DsnOptions dsn) throws HookException {
     List<RecipientAddress> recipients = new ArrayList<>(mail.recipients().size());
-    try (HookChain hooks = context.context().hooks()) {
-      for (Mailbox mailbox : mail.recipients()) {
-        HookDecision decision =
-            hooks.hasRecipientHooks()
-                ? hooks.recipient(
-                    clientInfo.forHooks(context.context().listener()),
-                    mail.sender(),
-                    mailbox.address())
-                : HookDecision.NONE;
-        recipients.add(
-            new RecipientAddress(
-                mailbox.address(),
-                mailbox.domain(),
-                dsn.conditions(),
-                dsn.originalRecipient(),
-                decision));
-      }
+    HookChain hooks = message.hooks();
+    for (Mailbox mailbox : mail.recipients()) {
+      HookDecision decision =
+          hooks.hasRecipientHooks()
+              ? hooks.recipient(
+                  clientInfo.forHooks(context.context().listener()),
+                  mail.sender(),
+                  mailbox.address())
+              : HookDecision.NONE;
+      recipients.add(
+          new RecipientAddress(
+              mailbox.address(),
+              mailbox.domain(),
+              dsn.conditions(),
+              dsn.originalRecipient(),
+              decision));
     }
     return recipients;
   }

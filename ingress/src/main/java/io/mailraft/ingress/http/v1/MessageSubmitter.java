@@ -98,6 +98,6 @@ public final class MessageSubmitter {
 
   /** Returns a submitter whose message waits for {@link StagedMessage#commit}. */
   MessageSubmitter staging(StagedMessage message) {
-    return new MessageSubmitter(context.staging(message), spools, format);
+    return new MessageSubmitter(context.staging(message, message::onCharge), spools, format);
   }
 }

@@ -7,12 +7,12 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.submit.ForwardingSubmission;
+import io.mailraft.queue.submit.ForwardingUpload;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.runtime.memory.HeapReservation;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Entry point to the queue for one message of a batch that is accepted completely or not at all.
@@ -67,20 +67,12 @@ final class StagedMessage extends ForwardingSubmission implements AutoCloseable 
   }
 
   @Override
-  public Upload begin() throws QueueException {
-    return new StagingUpload(queue.begin(), false);
+  public Upload begin(Optional<RequestKey> key) throws QueueException {
+    return new StagingUpload(queue.begin(key), key.isPresent());
   }
 
-  @Override
-  public Upload begin(RequestKey key) throws QueueException {
-    return new StagingUpload(queue.begin(key), true);
-  }
-
-  @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
-      throws QueueException {
-    quota = queue.charge(account, senderDomains, recipients);
-    return quota;
+  void onCharge(QuotaReservation charged) {
+    quota = charged;
   }
 
   private final class StagingUpload extends ForwardingUpload {
