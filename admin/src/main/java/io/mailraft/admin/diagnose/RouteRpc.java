@@ -137,7 +137,7 @@ public final class RouteRpc {
   }
 
   private static ParsedHeaders headers(List<String> fields, SmtpConfig listener) {
-    HeaderSectionFilter section = new HeaderSectionFilter(listener.maxHeaderBytes());
+    HeaderSectionFilter section = new HeaderSectionFilter(listener.limits().maxHeaderBytes());
     for (String field : fields) {
       if (!HEADER.matcher(field).matches()) {
         throw new IllegalArgumentException(
@@ -149,7 +149,7 @@ public final class RouteRpc {
     if (section.exceeded().equals(Optional.of(HeaderSectionFilter.Limit.SECTION_BYTES))) {
       throw new IllegalArgumentException(
           "the headers are larger than the listener's limit of "
-              + listener.maxHeaderBytes()
+              + listener.limits().maxHeaderBytes()
               + " bytes");
     }
     if (section.tooLarge()) {

@@ -141,7 +141,7 @@ public final class RewritingRpc {
     SubmissionContext context =
         new SubmissionContext(
             listener.name(),
-            listener,
+            listener.limits(),
             true,
             false,
             new SubmissionPath(

@@ -16,7 +16,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.admin.console.ConsoleFiles;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
-import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.MetricsConfig;
 import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.Cidr;
@@ -97,18 +96,7 @@ final class HttpListener {
   /** Creates the listener for unsubscriptions, for {@link #publicServer}. */
   HttpListener(UnsubscribeListenerConfig listener, Optional<TlsIdentity> identity) {
     this(
-        new HttpConfig(
-            listener.listen(),
-            List.of(),
-            false,
-            listener.proxies(),
-            ListenerAuth.OPTIONAL,
-            listener.tls(),
-            Set.of(),
-            false,
-            false,
-            false,
-            Set.of()),
+        new HttpConfig(listener.listen(), List.of(), listener.proxies(), listener.tls()),
         new ListenerSecurity(Optional.empty(), identity));
   }
 

@@ -49,7 +49,7 @@ public final class TestMessages {
   private static final int SUBJECT_CHARS_MAX = 500;
   private static final int TEXT_CHARS_MAX = 100_000;
 
-  private final SmtpConfig limits;
+  private final SmtpConfig listener;
   private final String node;
   private final MessageSubmission uploads;
   private final SubmissionRules submissionRules;
@@ -72,7 +72,7 @@ public final class TestMessages {
       Supplier<HookChain> hooks,
       AccessControl access,
       InstantSource clock) {
-    this.limits = config.smtp().getFirst();
+    this.listener = config.smtp().getFirst();
     this.node = config.node().id();
     this.uploads = uploads;
     this.submissionRules = submissionRules;
@@ -95,7 +95,7 @@ public final class TestMessages {
       throws QueueException, HookException {
     SmtpPath to = address("to", request.getTo());
     SmtpPath from =
-        address("from", request.getFrom().isEmpty() ? limits.postmaster() : request.getFrom());
+        address("from", request.getFrom().isEmpty() ? listener.postmaster() : request.getFrom());
     Router rules = router.get();
     Optional<String> zone = Optional.of(request.getZone()).filter(name -> !name.isEmpty());
     if (zone.isPresent() && !rules.zones().contains(zone.get())) {
@@ -106,7 +106,7 @@ public final class TestMessages {
     SubmissionContext context =
         new SubmissionContext(
             LISTENER,
-            limits,
+            listener.limits(),
             true,
             false,
             new SubmissionPath(node, uploads, rules::route, clock, heap, hooks, submissionRules));
@@ -126,7 +126,8 @@ public final class TestMessages {
             true,
             rights);
     try (HeapReservation share = heap.share(LISTENER);
-        IncomingMessage message = new IncomingMessage(context, limits.hostname(), options, share)) {
+        IncomingMessage message =
+            new IncomingMessage(context, listener.hostname(), options, share)) {
       HookChain chain = message.hooks();
       HookDecision decision =
           client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);

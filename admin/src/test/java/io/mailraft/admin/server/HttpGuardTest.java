@@ -9,6 +9,7 @@ import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.config.node.MessageLimits;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.harness.InTier;
@@ -80,7 +81,10 @@ class HttpGuardTest {
             false,
             false,
             false,
-            Set.of("relay.example")),
+            Set.of("relay.example"),
+            MessageLimits.DEFAULT,
+            Duration.ofMinutes(5),
+            Duration.ofHours(1)),
         new AdminConfig(new HostPort(CLIENT, 0)),
         List.of(NO_SERVICE.bindService()),
         new AdminToken(),

@@ -2,6 +2,7 @@ package io.mailraft.config.node;
 
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +24,9 @@ import java.util.Set;
  * @param hideClientAddress whether the Received header of messages omits the address of the client
  * @param scheduleByDate whether a message with a Date in the future is sent at that time
  * @param names host names, in lower case, that clients without an account may use in the Host field
+ * @param limits limits of each message
+ * @param readTimeout longest time without data from the client of a request
+ * @param dataTimeout longest time for the body of a request
  */
 public record HttpConfig(
     HostPort listen,
@@ -35,7 +39,12 @@ public record HttpConfig(
     boolean anonymousBeyondLoopback,
     boolean hideClientAddress,
     boolean scheduleByDate,
-    Set<String> names) {
+    Set<String> names,
+    MessageLimits limits,
+    Duration readTimeout,
+    Duration dataTimeout) {
+  static final Duration READ_TIMEOUT = Duration.ofMinutes(5);
+  static final Duration DATA_TIMEOUT = Duration.ofHours(1);
 
   /** Default rights of clients without an account. */
   public static final Set<AccessRight> ANONYMOUS_DEFAULT =
@@ -50,17 +59,26 @@ public record HttpConfig(
 
   /** Creates the settings of a listener without TLS and authentication. */
   public HttpConfig(HostPort listen, List<Cidr> allow) {
+    this(listen, allow, List.of(), Optional.empty());
+  }
+
+  /** Creates the settings of a listener without authentication. */
+  public HttpConfig(
+      HostPort listen, List<Cidr> allow, List<Cidr> proxies, Optional<ListenerCertificate> tls) {
     this(
         listen,
         allow,
-        listen.isLoopback(),
-        List.of(),
+        listen.isLoopback() && proxies.isEmpty(),
+        proxies,
         ListenerAuth.OPTIONAL,
-        Optional.empty(),
+        tls,
         ANONYMOUS_DEFAULT,
         false,
         false,
         false,
-        Set.of());
+        Set.of(),
+        MessageLimits.DEFAULT,
+        READ_TIMEOUT,
+        DATA_TIMEOUT);
   }
 }

@@ -99,11 +99,7 @@ public final class ListenerReader {
             proxies,
             xclient,
             section.flag("trustRouting", local),
-            section.size("maxMessageBytes", GIB, KIB, TIB),
-            section.integer("maxRecipients", 10_000, 1, 100_000),
-            (int) section.size("maxLineBytes", 100_000, 998, 16 * MIB),
-            (int) section.size("maxHeaderBytes", MIB, KIB, 64 * MIB),
-            section.integer("maxReceivedHeaders", 35, 1, 1000),
+            limits(section),
             section.integer("maxConnections", 1000, 1, CONNECTIONS_MAX),
             section.integer("maxConnectionsPerAddress", 200, 1, CONNECTIONS_MAX),
             section.duration("commandTimeout", Duration.ofMinutes(5), TIMEOUT_MIN, TIMEOUT_MAX),
@@ -119,6 +115,16 @@ public final class ListenerReader {
             section.list("publicAddresses", List.of(), NETWORKS_MAX, PublicAddress::parse));
     section.end();
     return listener;
+  }
+
+  private static MessageLimits limits(YamlSection section) {
+    MessageLimits usual = MessageLimits.DEFAULT;
+    return new MessageLimits(
+        section.size("maxMessageBytes", usual.maxMessageBytes(), KIB, TIB),
+        section.integer("maxRecipients", usual.maxRecipients(), 1, 100_000),
+        (int) section.size("maxLineBytes", usual.maxLineBytes(), 998, 16 * MIB),
+        (int) section.size("maxHeaderBytes", usual.maxHeaderBytes(), KIB, 64 * MIB),
+        section.integer("maxReceivedHeaders", usual.maxReceivedHeaders(), 1, 1000));
   }
 
   /**
@@ -145,11 +151,12 @@ public final class ListenerReader {
             section.list("proxies", List.of(), NETWORKS_MAX, Cidr::parse),
             List.of(),
             false,
-            section.size("maxMessageBytes", 50 * MIB, KIB, GIB),
-            1, // A return path identifies one delivery.
-            100_000,
-            (int) MIB,
-            35,
+            new MessageLimits(
+                section.size("maxMessageBytes", 50 * MIB, KIB, GIB),
+                1, // A return path identifies one delivery.
+                100_000,
+                (int) MIB,
+                35),
             section.integer("maxConnections", 100, 1, CONNECTIONS_MAX),
             section.integer("maxConnectionsPerAddress", 5, 1, CONNECTIONS_MAX),
             Duration.ofMinutes(5),
@@ -198,7 +205,10 @@ public final class ListenerReader {
             section.has("anonymous"),
             section.flag("hideClientAddress", false),
             section.flag("scheduleByDate", false),
-            hostNames(section, smtp));
+            hostNames(section, smtp),
+            limits(section),
+            section.duration("readTimeout", HttpConfig.READ_TIMEOUT, TIMEOUT_MIN, TIMEOUT_MAX),
+            section.duration("dataTimeout", HttpConfig.DATA_TIMEOUT, TIMEOUT_MIN, TIMEOUT_MAX));
     section.end();
     return http;
   }

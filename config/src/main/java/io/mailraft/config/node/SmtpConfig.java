@@ -20,13 +20,7 @@ import java.util.Optional;
  * @param xclient networks of proxies that may send XCLIENT
  * @param trustRouting whether the X-Sending-Zone header of a message selects its zone; by default
  *     only if the listener is on loopback and has no proxies
- * @param maxMessageBytes maximum size of a message, in bytes
- * @param maxRecipients maximum number of recipients of one message; further ones get 452 4.5.3
- * @param maxLineBytes maximum length of a message line without its CRLF, in bytes (RFC 5321
- *     4.5.3.1.6 requires at least 998)
- * @param maxHeaderBytes maximum size of the header section of a message, in bytes
- * @param maxReceivedHeaders maximum number of Received headers of a message; more indicate a mail
- *     loop
+ * @param limits limits of each message
  * @param maxConnections maximum number of open connections; lower if the heap is too small for them
  * @param maxConnectionsPerAddress maximum number of open connections of one IPv4 address or IPv6
  *     /64
@@ -54,11 +48,7 @@ public record SmtpConfig(
     List<Cidr> proxies,
     List<Cidr> xclient,
     boolean trustRouting,
-    long maxMessageBytes,
-    int maxRecipients,
-    int maxLineBytes,
-    int maxHeaderBytes,
-    int maxReceivedHeaders,
+    MessageLimits limits,
     int maxConnections,
     int maxConnectionsPerAddress,
     Duration commandTimeout,

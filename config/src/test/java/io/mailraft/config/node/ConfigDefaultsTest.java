@@ -50,11 +50,11 @@ final class ConfigDefaultsTest {
     assertThat(smtp.hostname()).isEqualTo(LocalHostName.get());
     assertThat(smtp.allow()).isEmpty();
     assertThat(smtp.trustRouting()).isTrue();
-    assertThat(smtp.maxMessageBytes()).isEqualTo(1_073_741_824L);
-    assertThat(smtp.maxRecipients()).isEqualTo(10_000);
-    assertThat(smtp.maxLineBytes()).isEqualTo(100_000);
-    assertThat(smtp.maxHeaderBytes()).isEqualTo(1_048_576);
-    assertThat(smtp.maxReceivedHeaders()).isEqualTo(35);
+    assertThat(smtp.limits().maxMessageBytes()).isEqualTo(1_073_741_824L);
+    assertThat(smtp.limits().maxRecipients()).isEqualTo(10_000);
+    assertThat(smtp.limits().maxLineBytes()).isEqualTo(100_000);
+    assertThat(smtp.limits().maxHeaderBytes()).isEqualTo(1_048_576);
+    assertThat(smtp.limits().maxReceivedHeaders()).isEqualTo(35);
     assertThat(smtp.maxConnections()).isEqualTo(1000);
     assertThat(smtp.maxConnectionsPerAddress()).isEqualTo(200);
     assertThat(smtp.commandTimeout()).isEqualTo(Duration.ofMinutes(5));

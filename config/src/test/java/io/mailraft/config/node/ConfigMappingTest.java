@@ -75,7 +75,9 @@ final class ConfigMappingTest {
           scheduleByDate: true
           auth: { required: true, allowPlaintext: true }
           tls: { certificate: %1$s, key: %2$s, implicit: true }
-        http: { listen: "[::]:8081", allow: [198.51.100.0/24], trustRouting: true, proxies: [198.51.100.8], anonymous: [read], hideClientAddress: true, scheduleByDate: true, names: [Relay.example], auth: { required: false, allowPlaintext: true }, tls: { certificate: %1$s, key: %2$s } }
+        http: { maxMessageBytes: 2KiB, maxRecipients: 3, maxLineBytes: 1004, maxHeaderBytes: 5KiB,
+          maxReceivedHeaders: 6, readTimeout: 7m, dataTimeout: 8h,
+          listen: "[::]:8081", allow: [198.51.100.0/24], trustRouting: true, proxies: [198.51.100.8], anonymous: [read], hideClientAddress: true, scheduleByDate: true, names: [Relay.example], auth: { required: false, allowPlaintext: true }, tls: { certificate: %1$s, key: %2$s } }
         access:
           usersFile: /srv/users
           remember: 4s
@@ -154,11 +156,7 @@ final class ConfigMappingTest {
                 List.of(Cidr.parse("203.0.113.1/32")),
                 List.of(Cidr.parse("203.0.113.2/32")),
                 true,
-                3_221_225_472L,
-                200,
-                998,
-                524_288,
-                50,
+                new MessageLimits(3_221_225_472L, 200, 998, 524_288, 50),
                 300,
                 7,
                 Duration.ofSeconds(30),
@@ -187,8 +185,10 @@ final class ConfigMappingTest {
                 true,
                 true,
                 true,
-                Set.of(
-                    "relay.example", "mx.example", LocalHostName.get().toLowerCase(Locale.ROOT))));
+                Set.of("relay.example", "mx.example", LocalHostName.get().toLowerCase(Locale.ROOT)),
+                new MessageLimits(2048, 3, 1004, 5120, 6),
+                Duration.ofMinutes(7),
+                Duration.ofHours(8)));
     assertThat(config.access())
         .isEqualTo(
             new AccessConfig(
@@ -274,7 +274,9 @@ final class ConfigMappingTest {
             """,
             "f");
     assertThat(config.smtp()).extracting(SmtpConfig::name).containsExactly("feeder", "second");
-    assertThat(config.smtp()).extracting(SmtpConfig::maxRecipients).containsExactly(5, 10_000);
+    assertThat(config.smtp())
+        .extracting(smtp -> smtp.limits().maxRecipients())
+        .containsExactly(5, 10_000);
   }
 
   @Test

@@ -3,11 +3,10 @@ package io.mailraft.feedback.notification;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.node.LogConfig;
-import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.node.MessageLimits;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.IncomingMessage;
@@ -85,9 +84,6 @@ public final class NotificationSender implements AutoCloseable {
   private final InstantSource clock;
   private final Map<NotificationKind, Counter> counters = new EnumMap<>(NotificationKind.class);
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
-
-  /** The limits of the listeners do not apply to notifications. */
-  private final SmtpConfig limits = ConfigLoader.defaults().smtp().getFirst();
 
   private final FailedNotifications failed = new FailedNotifications();
 
@@ -220,7 +216,7 @@ public final class NotificationSender implements AutoCloseable {
     SubmissionContext context =
         new SubmissionContext(
             LISTENER,
-            limits,
+            MessageLimits.DEFAULT,
             true,
             false,
             new SubmissionPath(

@@ -39,7 +39,7 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
     this.transaction = transaction;
 
     this.deadlineNanoTime = System.nanoTime() + config.dataTimeout().toNanos();
-    this.scanner = new ContentScanner(dotted, config.maxLineBytes(), config.bareNewline());
+    this.scanner = new ContentScanner(dotted, config.limits().maxLineBytes(), config.bareNewline());
     String sender = transaction.sender();
     this.message =
         new IncomingMessage(

@@ -62,7 +62,8 @@ final class RcptCommand extends SmtpCommand {
       return Reply.BAD_RECIPIENT;
     }
     SmtpPath path = withDomain.get();
-    if (transaction.acceptedRecipients() >= session.listenerContext().config().maxRecipients()
+    if (transaction.acceptedRecipients()
+            >= session.listenerContext().config().limits().maxRecipients()
         || transaction.full()) {
       return Reply.TOO_MANY_RECIPIENTS;
     }

@@ -62,7 +62,11 @@ public final class SmtpListener implements AutoCloseable {
       int connectionsMax) {
     SubmissionContext submissionContext =
         new SubmissionContext(
-            config.name(), config, config.hideClientAddress(), config.scheduleByDate(), path);
+            config.name(),
+            config.limits(),
+            config.hideClientAddress(),
+            config.scheduleByDate(),
+            path);
     this.context =
         new ListenerContext(
             config, submissionContext, domains, events, security, new RefusalLines(config.name()));

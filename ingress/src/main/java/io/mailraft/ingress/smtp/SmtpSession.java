@@ -335,7 +335,7 @@ final class SmtpSession {
 
   /** Called for a MAIL command. If it is refused, the commands after it do not count as errors. */
   void excusePipelinedAfterMail() {
-    excused = listenerContext.config().maxRecipients() + 1;
+    excused = listenerContext.config().limits().maxRecipients() + 1;
   }
 
   /** Ends the transaction after RSET, EHLO or HELO, and before a new one begins. */

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.submission;
 
 import io.mailraft.config.feedback.NotificationSettings;
-import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.node.MessageLimits;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /** Objects and limits that all submissions of one listener share. Thread-safe. */
 public final class SubmissionContext {
   private final String listener;
-  private final SmtpConfig limits;
+  private final MessageLimits limits;
   private final boolean hideClientAddress;
   private final boolean scheduleByDate;
   private final SubmissionPath path;
@@ -34,7 +34,7 @@ public final class SubmissionContext {
    */
   public SubmissionContext(
       String listener,
-      SmtpConfig limits,
+      MessageLimits limits,
       boolean hideClientAddress,
       boolean scheduleByDate,
       SubmissionPath path) {
@@ -67,7 +67,7 @@ public final class SubmissionContext {
   }
 
   /** Returns the size limits of messages. */
-  public SmtpConfig limits() {
+  public MessageLimits limits() {
     return limits;
   }
 

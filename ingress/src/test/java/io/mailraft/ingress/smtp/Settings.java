@@ -2,6 +2,7 @@ package io.mailraft.ingress.smtp;
 
 import io.mailraft.config.node.BareNewline;
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.config.node.MessageLimits;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
@@ -50,11 +51,8 @@ final class Settings {
         proxies,
         xclient,
         trustRouting,
-        maxMessageBytes,
-        maxRecipients,
-        maxLineBytes,
-        maxHeaderBytes,
-        maxReceivedHeaders,
+        new MessageLimits(
+            maxMessageBytes, maxRecipients, maxLineBytes, maxHeaderBytes, maxReceivedHeaders),
         maxConnections,
         maxConnectionsPerAddress,
         commandTimeout,

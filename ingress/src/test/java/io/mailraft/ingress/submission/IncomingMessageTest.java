@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.node.BareNewline;
-import io.mailraft.config.node.ListenerAuth;
-import io.mailraft.config.node.SmtpConfig;
-import io.mailraft.config.value.HostPort;
+import io.mailraft.config.node.MessageLimits;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.RecipientAddress;
@@ -25,7 +22,6 @@ import io.mailraft.runtime.memory.HeapBudget;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -43,34 +39,7 @@ class IncomingMessageTest {
   private static final byte[] CONTENT =
       "From: a@example.com\r\n\r\nbody\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  private static final SmtpConfig LIMITS =
-      new SmtpConfig(
-          "feeder",
-          new HostPort("127.0.0.1", 0),
-          "mx.example",
-          "postmaster@mx.example",
-          List.of(),
-          List.of(),
-          List.of(),
-          false,
-          1L << 20,
-          100,
-          998,
-          64 << 10,
-          35,
-          10,
-          10,
-          Duration.ofSeconds(30),
-          Duration.ofSeconds(60),
-          ListenerAuth.OPTIONAL,
-          Optional.empty(),
-          false,
-          false,
-          BareNewline.NORMALIZE,
-          true,
-          false,
-          false,
-          List.of());
+  private static final MessageLimits LIMITS = new MessageLimits(1L << 20, 100, 998, 64 << 10, 35);
 
   private final HeapBudget heap = new HeapBudget(64 << 10);
   private final OneCharge uploads = new OneCharge();

@@ -111,7 +111,7 @@ public final class SmtpParsers {
     SmtpConfig config = settings.config();
     return new SubmissionContext(
         config.name(),
-        config,
+        config.limits(),
         false,
         true,
         new SubmissionPath(

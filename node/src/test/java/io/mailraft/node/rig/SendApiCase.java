@@ -36,8 +36,7 @@ public abstract class SendApiCase {
   static void start(@TempDir Path directory) throws Exception {
     node =
         TestNode.in(directory)
-            .smtp("maxMessageBytes: 1048576")
-            .http("anonymous: [send, read, operate], trustRouting: true")
+            .http("maxMessageBytes: 1048576, anonymous: [send, read, operate], trustRouting: true")
             .start("zones: { default: { $SINK }, other: { $SINK } }\n");
     openApi = OpenApi.parse(get("/v1/openapi.json").body());
   }

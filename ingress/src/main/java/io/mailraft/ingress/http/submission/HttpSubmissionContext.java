@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.submission;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
-import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.node.MessageLimits;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
@@ -20,17 +20,18 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Dependencies and limits that all HTTP submissions share. The limits are those of the node's first
- * SMTP listener.
+ * Dependencies and limits that all HTTP submissions share.
  *
  * @param context queue, router and limits
  * @param listener settings of the listener
+ * @param hostname domain of a generated Message-ID if the From field has none
  * @param reserved returns the domains that accounts have; empty before the node has read them
  * @param metrics counters of accepted messages
  */
 public record HttpSubmissionContext(
     SubmissionContext context,
     HttpConfig listener,
+    String hostname,
     Supplier<Optional<Reservations>> reserved,
     HttpAcceptMetrics metrics) {
 
@@ -43,11 +44,12 @@ public record HttpSubmissionContext(
     return new HttpSubmissionContext(
         new SubmissionContext(
             LISTENER,
-            config.smtp().getFirst(),
+            config.http().limits(),
             config.http().hideClientAddress(),
             config.http().scheduleByDate(),
             path),
         config.http(),
+        config.smtp().getFirst().hostname(),
         access.authenticator()::reservations,
         metrics);
   }
@@ -70,7 +72,7 @@ public record HttpSubmissionContext(
                     reserved));
   }
 
-  SmtpConfig limits() {
+  MessageLimits limits() {
     return context.limits();
   }
 
@@ -86,12 +88,12 @@ public record HttpSubmissionContext(
 
   /** Returns the longest time without data from a client. */
   public Duration stallTimeout() {
-    return limits().commandTimeout();
+    return listener.readTimeout();
   }
 
   /** Returns the longest time for a complete request. */
   public Duration requestTimeout() {
-    return limits().dataTimeout();
+    return listener.dataTimeout();
   }
 
   /** Returns the heap budget of requests. */
@@ -110,6 +112,7 @@ public record HttpSubmissionContext(
     return new HttpSubmissionContext(
         new SubmissionContext(context, uploads, onCharge),
         listener,
+        hostname,
         reserved,
         HttpAcceptMetrics.NONE);
   }

@@ -68,8 +68,7 @@ public final class StreamedSubmission implements AutoCloseable {
     this.lines = new LineEndNormalizer(context.limits().maxLineBytes(), this::content);
     // The sender may be known only after the header section, so the envelope follows with the
     // commit.
-    this.message =
-        new IncomingMessage(context.context(), context.limits().hostname(), options, heap);
+    this.message = new IncomingMessage(context.context(), context.hostname(), options, heap);
   }
 
   /** Writes the next bytes of the message. */

@@ -29,7 +29,7 @@
  *
  * <h2>Known limits</h2>
  *
- * The limits of the node's first SMTP listener apply.
+ * The limits are in the section {@code http} of the settings.
  */
 @NullMarked
 package io.mailraft.ingress.http.submission;

@@ -41,6 +41,7 @@ public final class BatchParsers {
       new HttpSubmissionContext(
           SmtpParsers.submissionContext(),
           defaultSettings(),
+          "mx.example",
           Optional::empty,
           new HttpAcceptMetrics(new SimpleMeterRegistry()));
 

@@ -1,0 +1,23 @@
+package io.mailraft.config.node;
+
+/**
+ * Limits of the messages that a listener accepts.
+ *
+ * @param maxMessageBytes maximum size of a message, in bytes
+ * @param maxRecipients maximum number of recipients of one message
+ * @param maxLineBytes maximum length of a message line without its CRLF, in bytes (RFC 5321
+ *     4.5.3.1.6 requires at least 998)
+ * @param maxHeaderBytes maximum size of the header section of a message, in bytes
+ * @param maxReceivedHeaders maximum number of Received headers of a message; more indicate a mail
+ *     loop
+ */
+public record MessageLimits(
+    long maxMessageBytes,
+    int maxRecipients,
+    int maxLineBytes,
+    int maxHeaderBytes,
+    int maxReceivedHeaders) {
+  /** Limits of a listener without settings. */
+  public static final MessageLimits DEFAULT =
+      new MessageLimits(1 << 30, 10_000, 100_000, 1 << 20, 35);
+}
