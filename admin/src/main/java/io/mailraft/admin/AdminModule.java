@@ -224,7 +224,9 @@ public final class AdminModule {
             (account, address) -> audit.add(account, address, "begin session", account))
         .register(server);
     new SingleSignOnCalls(
-            policy.access().sessions(), new OpenIdClient(security.secrets()), audit::add)
+            policy.access().sessions(),
+            new OpenIdClient(context.httpClients(), security.secrets()),
+            audit::add)
         .register(server);
   }
 

@@ -31,7 +31,6 @@ import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.submit.MessageSubmission;
-import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.Reservations;
 import io.mailraft.security.auth.Authenticator;
@@ -61,15 +60,13 @@ public final class FeedbackModule implements AutoCloseable {
    * Creates the parts.
    *
    * @param returnPaths return paths that delivery uses; this module starts their task
-   * @throws IOException if the file {@code delivery.authorities} cannot be used
    */
   public FeedbackModule(
       NodeContext context,
       SecurityModule security,
       PolicyModule policy,
       SignedReturnPaths returnPaths,
-      DnsResolver dns)
-      throws IOException {
+      DnsResolver dns) {
     this.context = context;
     this.returnPaths = returnPaths;
     this.forwardedSenders = policy.forwardedSenders();
@@ -87,7 +84,7 @@ public final class FeedbackModule implements AutoCloseable {
             dns,
             context.config().delivery().refusedNetworks(),
             accountWebhooks::secretsOf,
-            Authorities.load(context.config().delivery().authorities()),
+            context.httpClients().authorities(),
             clock);
     this.webhooks = new WebhookSenders(queue, accountWebhooks, client, clock, context.metrics());
     this.webhookControl = new WebhookControl(queue, accountWebhooks, client, clock);

@@ -66,6 +66,7 @@ import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.runtime.tls.Authorities;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.Authenticator;
@@ -170,6 +171,8 @@ public final class Node implements AutoCloseable {
       // An invalid file must be reported before the data directory is touched.
       var _ = new UsersFile(config.access().usersFile().get());
     }
+    HttpClients httpClients =
+        new HttpClients(Authorities.loadAdditional(config.node().authorities()));
     DataDirectory.prepare(config.node().dataDir());
     this.dataLock = DataDirectoryLock.take(config.node().dataDir());
     this.token = AdminToken.create(config.node().dataDir());
@@ -178,7 +181,8 @@ public final class Node implements AutoCloseable {
     this.queue = Queue.open(settings(config), wall, tasks, onFatalError);
     InstantSource clock = queue.clusterClock();
     NodeContext context =
-        new NodeContext(config, queue, router::get, replies, background, clock, metrics);
+        new NodeContext(
+            config, queue, router::get, replies, background, clock, metrics, httpClients);
     this.adapter = new QueueDeliveryAdapter(queue, receiverMetrics::count);
     this.work =
         new DeliveryWork(context.node(), config.node().dataDir(), queue::reportIncident, metrics);
@@ -267,7 +271,7 @@ public final class Node implements AutoCloseable {
                 Authorities.load(config.delivery().authorities()),
                 new ReplicatedStsPolicies(queue.entries(), context.clock()),
                 HTTPS_PORT,
-                new AccessTokens(security.secrets())),
+                new AccessTokens(context.httpClients(), security.secrets())),
             new EnvelopeSenders(returnPaths, forwarded, queue::settings),
             context.clock()),
         new QueueConnection(

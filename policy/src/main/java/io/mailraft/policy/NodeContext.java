@@ -5,6 +5,7 @@ import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.queue.Queue;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.task.PeriodicTasks;
+import io.mailraft.runtime.tls.HttpClients;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 import java.util.function.Supplier;
@@ -26,7 +27,8 @@ public record NodeContext(
     RuleClassifier replies,
     PeriodicTasks tasks,
     InstantSource clock,
-    MeterRegistry metrics) {
+    MeterRegistry metrics,
+    HttpClients httpClients) {
   /** Returns the name of this node. */
   public String node() {
     return config.node().id();

@@ -81,11 +81,16 @@ public final class PolicyModule implements AutoCloseable {
     this.forwardedSenders = new SrsSenders(queue::settings, secrets, context.clock());
     this.hooks =
         new Hooks(
+            context.httpClients(),
             context.node(),
             spool,
             new PluginFiles(plugins),
             secrets::get,
-            new ContentChecks(secrets::get, config.smtp().getFirst().hostname(), context.metrics()),
+            new ContentChecks(
+                context.httpClients(),
+                secrets::get,
+                config.smtp().getFirst().hostname(),
+                context.metrics()),
             forwardedSenders,
             security.providedKeys()::store,
             context.metrics());

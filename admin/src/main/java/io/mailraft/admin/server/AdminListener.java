@@ -19,15 +19,9 @@ import io.grpc.Status;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.ingress.http.LocalHostGuard;
-import io.mailraft.ingress.http.connection.AcceptLimit;
-import io.mailraft.ingress.http.connection.BodyPieces;
-import io.mailraft.ingress.http.connection.ControlFrameLimit;
 import io.mailraft.ingress.http.connection.Disconnect;
-import io.mailraft.ingress.http.connection.FramingCheck;
-import io.mailraft.ingress.http.connection.OpenResponseLimit;
-import io.mailraft.ingress.http.connection.ReadTurns;
+import io.mailraft.ingress.http.connection.GuardedServers;
 import io.mailraft.runtime.limit.UnauthenticatedConnections;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.channel.Channel;
 import java.net.SocketAddress;
 import java.util.List;
@@ -82,18 +76,8 @@ final class AdminListener {
       Supplier<Optional<String>> unready) {
     UnauthenticatedConnections connections =
         new UnauthenticatedConnections(UNAUTHENTICATED_CONNECTIONS_MAX);
-    return Server.builder()
-        .meterRegistry(new CompositeMeterRegistry())
+    return GuardedServers.forLoopback(pipeline -> limit(connections, pipeline.channel()))
         .http(config.listen().toSocketAddress())
-        .http2MaxStreamsPerConnection(OpenResponseLimit.STREAMS_PER_CONNECTION)
-        .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
-        .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
-        .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
-        .childChannelPipelineCustomizer(pipeline -> limit(connections, pipeline.channel()))
-        .childChannelPipelineCustomizer(FramingCheck::addTo)
-        .childChannelPipelineCustomizer(ReadTurns::addTo)
-        .childChannelPipelineCustomizer(BodyPieces::addTo)
-        .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
         .service(
             GrpcService.builder()
                 .addServiceDefinitions(services)

@@ -23,23 +23,14 @@ import io.mailraft.ingress.http.HttpAuthenticator;
 import io.mailraft.ingress.http.JsonErrorHandler;
 import io.mailraft.ingress.http.LocalHostGuard;
 import io.mailraft.ingress.http.OriginCheck;
-import io.mailraft.ingress.http.connection.AcceptLimit;
-import io.mailraft.ingress.http.connection.BodyPieces;
 import io.mailraft.ingress.http.connection.ConnectionAdmission;
-import io.mailraft.ingress.http.connection.ControlFrameLimit;
-import io.mailraft.ingress.http.connection.FramingCheck;
-import io.mailraft.ingress.http.connection.HelloTimer;
-import io.mailraft.ingress.http.connection.KeepAliveProbes;
-import io.mailraft.ingress.http.connection.LingeringClose;
+import io.mailraft.ingress.http.connection.GuardedServers;
 import io.mailraft.ingress.http.connection.OpenResponseLimit;
-import io.mailraft.ingress.http.connection.ReadTurns;
 import io.mailraft.ingress.http.connection.SharedResponse;
-import io.mailraft.ingress.http.connection.UnreadTimeout;
 import io.mailraft.ingress.http.server.RequestEnd;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -156,27 +147,12 @@ final class HttpListener {
 
   private ServerBuilder builder(ConnectionAdmission admission) {
     ServerBuilder server =
-        Server.builder()
-            .meterRegistry(new CompositeMeterRegistry())
+        GuardedServers.forNetwork(admission)
             // Bodies are streamed. The code that reads them enforces the size and time limits.
             .maxRequestLength(0)
             .requestTimeoutMillis(0)
             // Host for HTTP/1.0 requests without a Host field, which some health checks send.
             .defaultHostname("localhost")
-            .http2MaxStreamsPerConnection(OpenResponseLimit.STREAMS_PER_CONNECTION)
-            .http2InitialStreamWindowSize(HttpServers.STREAM_WINDOW_BYTES)
-            .http2InitialConnectionWindowSize(HttpServers.CONNECTION_WINDOW_BYTES)
-            .childChannelPipelineCustomizer(AcceptLimit::addToListenerOf)
-            .childChannelPipelineCustomizer(HelloTimer::cancelOnClose)
-            .childChannelPipelineCustomizer(KeepAliveProbes::enable)
-            .childChannelPipelineCustomizer(admission::admit)
-            .childChannelPipelineCustomizer(FramingCheck::addTo)
-            .childChannelPipelineCustomizer(ReadTurns::addTo)
-            .childChannelPipelineCustomizer(BodyPieces::addTo)
-            .childChannelPipelineCustomizer(LingeringClose::addTo)
-            .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
-            .childChannelPipelineCustomizer(
-                pipeline -> UnreadTimeout.addTo(pipeline, UnreadTimeout.INTERVAL))
             .gracefulShutdownTimeout(QUIET, REQUESTS_GRACE)
             .disableServerHeader()
             .blockingTaskExecutor(HttpServers.blockingExecutor("http-"), true)

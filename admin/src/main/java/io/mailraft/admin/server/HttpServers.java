@@ -43,10 +43,6 @@ import java.util.stream.Stream;
  * node.
  */
 public final class HttpServers implements AutoCloseable {
-  /** HTTP/2 limits. They bound what a client can make the server store for one connection. */
-  static final int STREAM_WINDOW_BYTES = 64 << 10;
-
-  static final int CONNECTION_WINDOW_BYTES = 128 << 10;
 
   /** Threads for blocking responses of one listener. */
   private static final int BLOCKING_THREADS_MAX = 64;

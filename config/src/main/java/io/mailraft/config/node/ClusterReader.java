@@ -36,7 +36,8 @@ public final class ClusterReader {
             section.value(
                 "user",
                 text -> matching(USER, text, "a system user: 1 to 32 characters (a-z, 0-9, -, _)")),
-            section.value("secretsKeyFile", ClusterReader::path));
+            section.value("secretsKeyFile", ClusterReader::path),
+            section.value("authorities", ClusterReader::readableFile));
     section.end();
     return node;
   }

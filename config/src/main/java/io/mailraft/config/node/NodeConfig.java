@@ -14,17 +14,19 @@ import java.util.Optional;
  * @param user user that the node runs as if root starts it
  * @param secretsKeyFile key that encrypts the secrets of the cluster; empty: the default of {@code
  *     MailraftConfig.secretsKeyFile}
+ * @param authorities PEM file with further certificate authorities for HTTPS servers
  */
 public record NodeConfig(
     String id,
     Path dataDir,
     List<InetAddress> addresses,
     Optional<String> user,
-    Optional<Path> secretsKeyFile) {
+    Optional<Path> secretsKeyFile,
+    Optional<Path> authorities) {
 
   /** Creates the settings of a node that runs as the user who starts it. */
   public NodeConfig(String id, Path dataDir, List<InetAddress> addresses) {
-    this(id, dataDir, addresses, Optional.empty(), Optional.empty());
+    this(id, dataDir, addresses, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   public NodeConfig {

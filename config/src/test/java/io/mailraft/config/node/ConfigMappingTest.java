@@ -126,7 +126,8 @@ final class ConfigMappingTest {
                 Path.of("/srv/mailraft"),
                 List.of(InetAddress.ofLiteral("192.0.2.10"), InetAddress.ofLiteral("2001:db8::1")),
                 Optional.empty(),
-                Optional.of(Path.of("/etc/mailraft/secrets.key"))));
+                Optional.of(Path.of("/etc/mailraft/secrets.key")),
+                Optional.empty()));
     assertThat(config.secretsKeyFile()).isEqualTo(Path.of("/etc/mailraft/secrets.key"));
     assertThat(config.cluster())
         .isEqualTo(

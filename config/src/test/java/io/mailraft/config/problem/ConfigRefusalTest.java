@@ -34,7 +34,7 @@ final class ConfigRefusalTest {
         refusal(
             "node:\n  colour: x",
             "f:2: node.colour: unknown key; known here: id, dataDir, addresses, user,"
-                + " secretsKeyFile"),
+                + " secretsKeyFile, authorities"),
         refusal(
             "smtp:\n- {name: a}\n- {name: b, listen: \"127.0.0.1:26\",\n   maxRecipient: 1}",
             "f:4: smtp[1].maxRecipient: unknown key; did you mean maxRecipients?"),

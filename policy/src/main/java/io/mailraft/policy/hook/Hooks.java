@@ -12,10 +12,12 @@ import io.mailraft.mail.spool.Spool;
 import io.mailraft.policy.hook.plugin.PluginFiles;
 import io.mailraft.policy.hook.plugin.RunningPlugin;
 import io.mailraft.policy.hook.plugin.UnavailablePlugin;
+import io.mailraft.policy.http.HookClient;
 import io.mailraft.policy.scan.ContentChecks;
 import io.mailraft.policy.script.Script;
 import io.mailraft.policy.script.ScriptException;
 import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.StoredSecrets;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -46,6 +48,7 @@ public final class Hooks implements AutoCloseable {
   private final String node;
   private final Spool spool;
   private final PluginFiles files;
+  private final HttpClients clients;
   private final StoredSecrets secrets;
   private final ContentChecks checks;
   private final SrsSenders forwarded;
@@ -84,6 +87,7 @@ public final class Hooks implements AutoCloseable {
    * @param dkimKeys storage of the DKIM keys that answers of applications contain
    */
   public Hooks(
+      HttpClients clients,
       String node,
       Spool spool,
       PluginFiles files,
@@ -95,6 +99,7 @@ public final class Hooks implements AutoCloseable {
     this.node = node;
     this.spool = spool;
     this.files = files;
+    this.clients = clients;
     this.secrets = secrets;
     this.checks = checks;
     this.forwarded = forwarded;
@@ -260,7 +265,7 @@ public final class Hooks implements AutoCloseable {
 
   private List<BoundHook> connect(HttpHookConfig config) {
     if (config.format() == Format.JSON) {
-      HttpPolicy policy = new HttpPolicy(config, secrets);
+      HttpPolicy policy = new HttpPolicy(new HookClient(clients, config, secrets));
       return config.events().stream()
           .map(event -> bind(config.name(), policy.hook(event), config.limits(), policy))
           .toList();
@@ -268,10 +273,11 @@ public final class Hooks implements AutoCloseable {
     List<BoundHook> hooks = new ArrayList<>();
     for (Event event : config.events()) {
       if (event == Event.AUTH) {
-        ZoneMtaLogin login = new ZoneMtaLogin(config, secrets);
+        ZoneMtaLogin login = new ZoneMtaLogin(new HookClient(clients, config, secrets));
         hooks.add(bind(config.name(), login, config.limits(), login));
       } else {
-        ZoneMtaSender sender = new ZoneMtaSender(config, secrets, dkimKeys);
+        ZoneMtaSender sender =
+            new ZoneMtaSender(new HookClient(clients, config, secrets), dkimKeys);
         hooks.add(bind(config.name(), sender, config.limits(), sender));
       }
     }

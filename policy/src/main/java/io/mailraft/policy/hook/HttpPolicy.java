@@ -1,7 +1,6 @@
 package io.mailraft.policy.hook;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.hook.HttpHookConfig.Event;
 import io.mailraft.plugin.AttemptHook;
 import io.mailraft.plugin.AuthenticationHook;
@@ -19,7 +18,6 @@ import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
 import io.mailraft.policy.http.HookClient;
 import io.mailraft.runtime.json.Json;
-import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.util.Locale;
@@ -36,8 +34,8 @@ final class HttpPolicy implements AutoCloseable {
 
   private final HookClient client;
 
-  HttpPolicy(HttpHookConfig config, StoredSecrets secrets) {
-    this.client = new HookClient(config, secrets);
+  HttpPolicy(HookClient client) {
+    this.client = client;
   }
 
   /** Returns the hook for an event. */

@@ -2,12 +2,10 @@ package io.mailraft.policy.hook;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
-import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.plugin.LoginResult;
 import io.mailraft.policy.http.HookClient;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
-import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -35,8 +33,8 @@ final class ZoneMtaLogin implements AutoCloseable {
 
   private final HookClient client;
 
-  ZoneMtaLogin(HttpHookConfig config, StoredSecrets secrets) {
-    this.client = new HookClient(config, secrets);
+  ZoneMtaLogin(HookClient client) {
+    this.client = client;
   }
 
   /**

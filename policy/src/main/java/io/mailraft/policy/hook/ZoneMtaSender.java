@@ -1,10 +1,8 @@
 package io.mailraft.policy.hook;
 
 import com.linecorp.armeria.common.QueryParams;
-import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.plugin.Client;
 import io.mailraft.policy.http.HookClient;
-import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.http.HttpRequest;
@@ -18,8 +16,8 @@ final class ZoneMtaSender implements AutoCloseable {
   private final HookClient client;
   private final DkimKeyStorage keys;
 
-  ZoneMtaSender(HttpHookConfig config, StoredSecrets secrets, DkimKeyStorage keys) {
-    this.client = new HookClient(config, secrets);
+  ZoneMtaSender(HookClient client, DkimKeyStorage keys) {
+    this.client = client;
     this.keys = keys;
   }
 

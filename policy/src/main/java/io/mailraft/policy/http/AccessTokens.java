@@ -11,24 +11,21 @@ import io.mailraft.config.value.TextForm;
 import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.SecretReader;
 import io.mailraft.runtime.json.Json;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -57,6 +54,7 @@ public final class AccessTokens implements SecretReader {
   /** The description of an error is only logged, because senders see the reason. */
   private static final TextForm ERROR_CODE = TextForm.of("a-z_", 1, 40);
 
+  private final HttpClients clients;
   private final Secrets secrets;
   private final LongSupplier nanoClock;
   private final Cache<ZoneSecurity.Login, Request> requests =
@@ -84,8 +82,9 @@ public final class AccessTokens implements SecretReader {
   }
 
   /** Creates a reader for the secrets of the cluster. */
-  public AccessTokens(SecretStore store) {
+  public AccessTokens(HttpClients clients, SecretStore store) {
     this(
+        clients,
         new Secrets() {
           @Override
           public CompletableFuture<Optional<String>> read(String name) {
@@ -100,7 +99,8 @@ public final class AccessTokens implements SecretReader {
         System::nanoTime);
   }
 
-  AccessTokens(Secrets secrets, LongSupplier nanoClock) {
+  AccessTokens(HttpClients clients, Secrets secrets, LongSupplier nanoClock) {
+    this.clients = clients;
     this.secrets = secrets;
     this.nanoClock = nanoClock;
   }
@@ -201,30 +201,20 @@ public final class AccessTokens implements SecretReader {
     }
   }
 
-  private static JsonNode post(URI url, Map<String, String> form) throws IOException {
+  private JsonNode post(URI url, Map<String, String> form) throws IOException {
     String body =
         form.entrySet().stream()
             .map(field -> field.getKey() + '=' + URLEncoder.encode(field.getValue(), UTF_8))
             .collect(Collectors.joining("&"));
-    HttpClient client = HookClient.httpClient().build();
-    HttpResponse<byte[]> response;
-    try {
-      response =
-          client
-              .sendAsync(
-                  HttpRequest.newBuilder(url)
-                      .header("Content-Type", "application/x-www-form-urlencoded")
-                      .header("Accept", "application/json")
-                      .POST(BodyPublishers.ofString(body))
-                      .build(),
-                  BodyHandlers.limiting(BodyHandlers.ofByteArray(), RESPONSE_BYTES_MAX))
-              .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-              .join();
-    } catch (CompletionException e) {
-      throw new IOException("no answer from " + url.getHost() + ": " + e.getCause(), e);
-    } finally {
-      client.shutdownNow();
-    }
+    HttpResponse<byte[]> response =
+        clients.fetch(
+            HttpRequest.newBuilder(url)
+                .header("Content-Type", "application/x-www-form-urlencoded")
+                .header("Accept", "application/json")
+                .POST(BodyPublishers.ofString(body))
+                .build(),
+            RESPONSE_BYTES_MAX,
+            TIMEOUT);
     if (response.statusCode() != 200) {
       throw new IOException(
           url.getHost()

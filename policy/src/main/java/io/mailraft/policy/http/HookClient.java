@@ -3,24 +3,18 @@ package io.mailraft.policy.http;
 import com.linecorp.armeria.client.circuitbreaker.CircuitBreaker;
 import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.hook.SecretHeaders;
-import io.mailraft.runtime.tls.Authorities;
-import io.mailraft.runtime.tls.ChainLimits;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 
 /**
  * HTTP client for one hook of the operator's application. Limits size and time of an answer. A
@@ -70,31 +64,18 @@ public final class HookClient implements AutoCloseable {
   }
 
   /** Creates a client for one hook. */
-  public HookClient(HttpHookConfig config, StoredSecrets secrets) {
+  public HookClient(HttpClients clients, HttpHookConfig config, StoredSecrets secrets) {
     this.secretHeaders = config.secretHeaders();
     this.secrets = secrets;
     this.timeout = config.limits().timeout();
     this.url = withPath(config.url());
-    this.client = httpClient().connectTimeout(timeout).build();
+    this.client = clients.builder().connectTimeout(timeout).build();
     this.breaker =
         CircuitBreaker.builder("hooks.http." + config.name())
             .minimumRequestThreshold(BREAKER_CALLS_MIN)
             .failureRateThreshold(BREAKER_FAILURE_RATE)
             .circuitOpenWindow(BREAKER_OPEN_TIME)
             .build();
-  }
-
-  /** Returns a builder of clients for the operator's services. They use the JDK's authorities. */
-  public static HttpClient.Builder httpClient() {
-    try {
-      // HTTP/1.1 without an upgrade, because some small servers fail on an attempt to use HTTP/2.
-      return HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .proxy(HttpClient.Builder.NO_PROXY)
-          .sslContext(ChainLimits.context(Authorities.load(Optional.empty())));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   private static URI withPath(URI url) {
@@ -133,17 +114,9 @@ public final class HookClient implements AutoCloseable {
   }
 
   private CompletableFuture<Answer> send(HttpRequest request) {
-    CompletableFuture<HttpResponse<byte[]>> sent =
-        client.sendAsync(
-            request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), RESPONSE_BYTES_MAX));
-    // The timeout of a JDK request would cover only the header.
-    return sent.copy()
-        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+    return HttpClients.send(client, request, RESPONSE_BYTES_MAX, timeout)
         .whenComplete(
             (answer, failure) -> {
-              if (failure != null) {
-                sent.cancel(true);
-              }
               if (failure != null || PROXY_ERRORS.contains(answer.statusCode())) {
                 breaker.onFailure();
               } else {

@@ -4,11 +4,13 @@ import io.mailraft.config.hook.ContentCheck;
 import io.mailraft.config.hook.HookLimits;
 import io.mailraft.config.hook.HookLimits.OnError;
 import io.mailraft.plugin.ContentHook;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.StoredSecrets;
 import io.micrometer.core.instrument.MeterRegistry;
 
 /** Factory of the hooks for content checks. */
 public final class ContentChecks {
+  private final HttpClients clients;
   private final StoredSecrets secrets;
   private final String hostname;
   private final MeterRegistry metrics;
@@ -16,7 +18,9 @@ public final class ContentChecks {
   /**
    * @param hostname name of this host for milters
    */
-  public ContentChecks(StoredSecrets secrets, String hostname, MeterRegistry metrics) {
+  public ContentChecks(
+      HttpClients clients, StoredSecrets secrets, String hostname, MeterRegistry metrics) {
+    this.clients = clients;
     this.secrets = secrets;
     this.hostname = hostname;
     this.metrics = metrics;
@@ -34,7 +38,7 @@ public final class ContentChecks {
             : new RecipientCheckHook(check, scanner, hook, metrics);
       }
       case ContentCheck.Rspamd rspamd ->
-          new ContentCheckHook(check, new RspamdScanner(rspamd, secrets), metrics);
+          new ContentCheckHook(check, new RspamdScanner(clients, rspamd, secrets), metrics);
     };
   }
 

@@ -8,7 +8,7 @@ import io.mailraft.config.value.HttpUrls;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.Message;
-import io.mailraft.policy.http.HookClient;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,12 +36,12 @@ final class RspamdScanner implements Scanner {
   private final StoredSecrets secrets;
   private final HttpClient http;
 
-  RspamdScanner(Rspamd config, StoredSecrets secrets) {
+  RspamdScanner(HttpClients clients, Rspamd config, StoredSecrets secrets) {
     this.config = config;
     this.secrets = secrets;
     String base = config.url().toString();
     this.url = URI.create((base.endsWith("/") ? base : base + "/") + "checkv2");
-    this.http = HookClient.httpClient().build();
+    this.http = clients.builder().build();
   }
 
   @Override

@@ -2,6 +2,9 @@ package io.mailraft.policy.hook;
 
 import io.mailraft.api.log.DkimKey;
 import io.mailraft.config.hook.HttpHookConfig;
+import io.mailraft.policy.http.HookClient;
+import io.mailraft.runtime.tls.Authorities;
+import io.mailraft.runtime.tls.HttpClients;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +29,11 @@ public final class ZoneMtaHooks implements Supplier<HookChain>, AutoCloseable {
 
   /** Returns a chain whose hook checks logins. */
   public static ZoneMtaHooks auth(HttpHookConfig config) {
-    return new ZoneMtaHooks(config, new ZoneMtaLogin(config, _ -> Optional.empty()));
+    return new ZoneMtaHooks(
+        config,
+        new ZoneMtaLogin(
+            new HookClient(
+                new HttpClients(Authorities.of(List.of())), config, _ -> Optional.empty())));
   }
 
   /** Returns a chain whose hook checks senders. It passes DKIM keys on without storing them. */
@@ -34,8 +41,8 @@ public final class ZoneMtaHooks implements Supplier<HookChain>, AutoCloseable {
     return new ZoneMtaHooks(
         config,
         new ZoneMtaSender(
-            config,
-            _ -> Optional.empty(),
+            new HookClient(
+                new HttpClients(Authorities.of(List.of())), config, _ -> Optional.empty()),
             (domain, selector, pem) ->
                 DkimKey.newBuilder()
                     .setDomainName(domain)

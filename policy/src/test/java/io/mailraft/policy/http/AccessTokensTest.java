@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.runtime.tls.Authorities;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.testkit.SmtpSink;
 import java.net.URI;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +50,7 @@ final class AccessTokensTest {
     server.start();
     AccessTokens tokens =
         new AccessTokens(
+            new HttpClients(Authorities.of(List.of())),
             new AccessTokens.Secrets() {
               @Override
               public CompletableFuture<Optional<String>> read(String name) {

@@ -8,9 +8,11 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.TrustManagerFactory;
-import org.jspecify.annotations.Nullable;
 
 /** Loader of the certificate authorities that hosts are checked with. */
 public final class Authorities {
@@ -23,28 +25,47 @@ public final class Authorities {
    * @throws IOException if the file cannot be read, or has no certificate
    */
   public static TrustManagerFactory load(Optional<Path> file) throws IOException {
+    return of(file.isPresent() ? read(file.get()) : List.of());
+  }
+
+  /** Like {@link #load}, but the authorities of the Java runtime stay valid. */
+  public static TrustManagerFactory loadAdditional(Optional<Path> file) throws IOException {
+    TrustManagerFactory runtime = of(List.of());
+    if (file.isEmpty()) {
+      return runtime;
+    }
+    List<Certificate> all = read(file.get());
+    Collections.addAll(all, ChainLimits.manager(runtime).getAcceptedIssuers());
+    return of(all);
+  }
+
+  private static List<Certificate> read(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      List<Certificate> all =
+          new ArrayList<>(CertificateFactory.getInstance("X.509").generateCertificates(in));
+      if (all.isEmpty()) {
+        throw new IOException("no certificate in " + file);
+      }
+      return all;
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot load certificate authorities of " + file, e);
+    }
+  }
+
+  /** Returns trust in these authorities; without any, in those of the Java runtime. */
+  public static TrustManagerFactory of(List<Certificate> authorities) {
     try {
-      @Nullable KeyStore store = null;
-      if (file.isPresent()) {
-        store = KeyStore.getInstance(KeyStore.getDefaultType());
-        store.load(null, null);
-        try (InputStream in = Files.newInputStream(file.get())) {
-          for (Certificate certificate :
-              CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-            store.setCertificateEntry("authority-" + store.size(), certificate);
-          }
-        }
-        if (store.size() == 0) {
-          throw new IOException("no certificate in " + file.get());
-        }
+      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+      store.load(null, null);
+      for (Certificate certificate : authorities) {
+        store.setCertificateEntry("authority-" + store.size(), certificate);
       }
       TrustManagerFactory factory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init(store);
+      factory.init(authorities.isEmpty() ? null : store);
       return factory;
-    } catch (GeneralSecurityException e) {
-      throw new IOException(
-          "cannot load certificate authorities" + file.map(f -> " of " + f).orElse(""), e);
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalStateException("the Java runtime cannot load certificate authorities", e);
     }
   }
 }

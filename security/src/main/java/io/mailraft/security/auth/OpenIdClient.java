@@ -41,22 +41,20 @@ import io.mailraft.config.document.ConsoleSettings;
 import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +86,7 @@ public final class OpenIdClient {
   private static final TextForm ERROR_CODE = TextForm.of("a-z_", 1, 40);
   private static final int NAME_CHARS_MAX = 128;
 
+  private final HttpClients clients;
   private final SecretStore secrets;
   private final Semaphore requests = new Semaphore(REQUESTS_MAX);
   private final Cache<URI, OIDCProviderMetadata> metadata =
@@ -105,7 +104,8 @@ public final class OpenIdClient {
     }
   }
 
-  public OpenIdClient(SecretStore secrets) {
+  public OpenIdClient(HttpClients clients, SecretStore secrets) {
+    this.clients = clients;
     this.secrets = secrets;
   }
 
@@ -377,26 +377,14 @@ public final class OpenIdClient {
     }
   }
 
-  private static HTTPResponse exchange(HttpRequest request) throws IOException {
-    HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    try {
-      HttpResponse<String> answer =
-          client
-              .sendAsync(
-                  request, BodyHandlers.limiting(BodyHandlers.ofString(), RESPONSE_BYTES_MAX))
-              .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-              .join();
-      HTTPResponse response = new HTTPResponse(answer.statusCode());
-      answer
-          .headers()
-          .map()
-          .forEach((name, values) -> response.setHeader(name, values.toArray(String[]::new)));
-      response.setBody(answer.body());
-      return response;
-    } catch (CompletionException e) {
-      throw new IOException("no answer from " + request.uri().getHost() + ": " + e.getCause(), e);
-    } finally {
-      client.shutdownNow();
-    }
+  private HTTPResponse exchange(HttpRequest request) throws IOException {
+    HttpResponse<byte[]> answer = clients.fetch(request, RESPONSE_BYTES_MAX, TIMEOUT);
+    HTTPResponse response = new HTTPResponse(answer.statusCode());
+    answer
+        .headers()
+        .map()
+        .forEach((name, values) -> response.setHeader(name, values.toArray(String[]::new)));
+    response.setBody(new String(answer.body(), StandardCharsets.UTF_8));
+    return response;
   }
 }

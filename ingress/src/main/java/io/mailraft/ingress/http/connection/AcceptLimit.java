@@ -11,7 +11,7 @@ import io.netty.util.AttributeKey;
  * (I13). No other limit counts them yet, and they could use up the file descriptors of the node.
  * Further clients wait in the backlog of the kernel. Used only by the thread that accepts.
  */
-public final class AcceptLimit extends ChannelInboundHandlerAdapter {
+final class AcceptLimit extends ChannelInboundHandlerAdapter {
   /** Netty can accept 16 more before it stops. */
   private static final int WAITING_MAX = 64;
 
@@ -23,7 +23,7 @@ public final class AcceptLimit extends ChannelInboundHandlerAdapter {
   private AcceptLimit() {}
 
   /** Adds the limit to the listener of a new connection. Armeria offers no earlier access to it. */
-  public static void addToListenerOf(ChannelPipeline connection) {
+  static void addToListenerOf(ChannelPipeline connection) {
     Channel listener = connection.channel().parent();
     if (listener.attr(ADDED).setIfAbsent(true) == null) {
       listener.pipeline().addFirst(new AcceptLimit());

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * buffer in memory in which it arrived. Also applies the {@link HeadLimits}. Used only by the event
  * loop of the connection.
  */
-public final class BodyPieces extends ChannelInboundHandlerAdapter {
+final class BodyPieces extends ChannelInboundHandlerAdapter {
   /** Smaller pieces are joined while the service has not read the previous one. */
   private static final int PIECE_BYTES = 4 << 10;
 
@@ -33,7 +33,7 @@ public final class BodyPieces extends ChannelInboundHandlerAdapter {
   private static final int DETECTION_BYTES = 4;
 
   /** Adds the handler to the pipeline of a new connection, after its {@link FramingCheck}. */
-  public static void addTo(ChannelPipeline pipeline) {
+  static void addTo(ChannelPipeline pipeline) {
     pipeline.addAfter(pipeline.context(FramingCheck.class).name(), null, new BodyPieces());
   }
 

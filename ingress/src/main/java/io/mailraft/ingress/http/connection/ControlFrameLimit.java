@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * frames like PING without any request, so a client that reads nothing could fill the heap with the
  * answers. Above the limit, the connection is closed.
  */
-public final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
+final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(ControlFrameLimit.class);
 
   /** Several frames for each of the {@link OpenResponseLimit#STREAMS_PER_CONNECTION} streams. */
@@ -30,7 +30,7 @@ public final class ControlFrameLimit extends ChannelOutboundHandlerAdapter {
   private int waiting;
 
   /** Adds the limit to the pipeline of a new connection, where it sees frames before encryption. */
-  public static void addTo(ChannelPipeline pipeline) {
+  static void addTo(ChannelPipeline pipeline) {
     pipeline.channel().config().setWriteBufferWaterMark(CONTENT_BYTES);
     var negotiation = pipeline.context(ApplicationProtocolNegotiationHandler.class);
     if (negotiation == null) {

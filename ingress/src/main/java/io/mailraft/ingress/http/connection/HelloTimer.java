@@ -11,7 +11,7 @@ import java.lang.invoke.VarHandle;
  * Netty's timer for the first TLS message of a client. Netty does not cancel it when the connection
  * closes, so it would keep all connections of the last seconds in the heap (I13).
  */
-public final class HelloTimer {
+final class HelloTimer {
   private static final VarHandle TIMER = field();
 
   private HelloTimer() {}
@@ -26,7 +26,7 @@ public final class HelloTimer {
   }
 
   /** Ends the timer of a new connection when it closes. */
-  public static void cancelOnClose(ChannelPipeline pipeline) {
+  static void cancelOnClose(ChannelPipeline pipeline) {
     SniHandler handler = pipeline.get(SniHandler.class);
     if (handler != null && TIMER.get(handler) instanceof ScheduledFuture<?> timer) {
       pipeline.channel().closeFuture().addListener(_ -> timer.cancel(false));

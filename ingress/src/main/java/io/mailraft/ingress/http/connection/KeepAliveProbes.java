@@ -14,7 +14,7 @@ import jdk.net.ExtendedSocketOptions;
  * {@link TcpKeepAlive} for clients that wait long for a response. The ping interval of Armeria is
  * no substitute: with HTTP/1, it only sets the same options, and passes milliseconds as seconds.
  */
-public final class KeepAliveProbes {
+final class KeepAliveProbes {
   private static final Map<SocketOption<Integer>, ChannelOption<Integer>> EPOLL_OPTIONS =
       Map.of(
           ExtendedSocketOptions.TCP_KEEPIDLE, epollOption("TCP_KEEPIDLE"),
@@ -29,7 +29,7 @@ public final class KeepAliveProbes {
   }
 
   /** Enables the probes for a new connection. */
-  public static void enable(ChannelPipeline pipeline) {
+  static void enable(ChannelPipeline pipeline) {
     if (!pipeline.channel().isOpen()) {
       return;
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * other, and the rest waits in the {@link TurnLine} when the time is over. A second handler in
  * front of TLS does the same for handshakes and key updates. Used only by the event loop.
  */
-public final class ReadTurns extends ChannelInboundHandlerAdapter {
+final class ReadTurns extends ChannelInboundHandlerAdapter {
   /** Netty's default is 1 MiB, which takes a quarter of a second with TLS key updates. */
   private static final int READ_BYTES_MAX = 8 << 10;
 
@@ -57,7 +57,7 @@ public final class ReadTurns extends ChannelInboundHandlerAdapter {
   }
 
   /** Adds the handler to the pipeline of a new connection, before its {@link FramingCheck}. */
-  public static void addTo(ChannelPipeline pipeline) {
+  static void addTo(ChannelPipeline pipeline) {
     String client =
         pipeline.channel().remoteAddress() instanceof InetSocketAddress remote
             ? ClientNetwork.of(remote.getAddress())

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
  * Closes a connection whose client takes nothing of the responses that wait for it, from one check
  * to the next. Used only by the event loop of the connection.
  */
-public final class UnreadTimeout extends ChannelOutboundHandlerAdapter {
-  public static final Duration INTERVAL = Duration.ofMinutes(1);
+final class UnreadTimeout extends ChannelOutboundHandlerAdapter {
+  static final Duration INTERVAL = Duration.ofMinutes(1);
 
   private int unsent;
 
@@ -25,7 +25,7 @@ public final class UnreadTimeout extends ChannelOutboundHandlerAdapter {
   private UnreadTimeout() {}
 
   /** Adds the timeout to the pipeline of a new connection, after its {@link ControlFrameLimit}. */
-  public static void addTo(ChannelPipeline pipeline, Duration interval) {
+  static void addTo(ChannelPipeline pipeline, Duration interval) {
     UnreadTimeout timeout = new UnreadTimeout();
     pipeline.addAfter(pipeline.context(ControlFrameLimit.class).name(), null, timeout);
     long nanos = interval.toNanos();
