@@ -13,8 +13,8 @@ public record NextHopState(List<Failure> failures, String reply) {
   /** State after an accepted message. */
   public static final NextHopState WORKS = new NextHopState(List.of(), "");
 
-  /** Start of the reason of deferrals while {@link #refusesAll} is true. */
-  public static final String REFUSES_ALL = "451 4.3.5 The next hop refuses all mail: ";
+  /** Status codes of deferrals while {@link #refusesAll} is true. A greeting does not end them. */
+  public static final String REFUSES_ALL = "451 4.3.5 ";
 
   private static final int FAILURES_MAX = 3;
 

@@ -164,7 +164,7 @@ public final class OutcomeRecorder {
   private void deferredByNextHop(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     deferred(
         activeClaim,
-        NextHopState.REFUSES_ALL + cut(reply),
+        NextHopState.REFUSES_ALL + "The next hop refuses all mail: " + cut(reply),
         AttemptRoute.withoutConnection(route.source(), route.host()),
         category(reply, route));
   }

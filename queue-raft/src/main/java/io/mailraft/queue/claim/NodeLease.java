@@ -218,7 +218,7 @@ public final class NodeLease implements AutoCloseable {
           first.complete(next);
         }
       }
-      case ApplyResult.Refused(long index, String detail) -> {
+      case ApplyResult.Refused(long index, _, String detail) -> {
         isRejected = true;
         LOG.error("cluster rejected this node, retrying reason=\"{}\" logIndex={}", detail, index);
       }

@@ -165,7 +165,7 @@ public final class OutcomeReporter implements AutoCloseable {
           .submit(Record.newBuilder().setOutcomes(record).build(), SUBMIT_TIMEOUT)
           .get()) {
         case ApplyResult.Accepted accepted -> Result.CONFIRMED;
-        case ApplyResult.Refused(long index, String detail) -> {
+        case ApplyResult.Refused(long index, _, String detail) -> {
           LOG.error("shard rejected outcomes logIndex={} reason=\"{}\"", index, detail);
           yield Result.CONFIRMED;
         }

@@ -281,7 +281,7 @@ public final class MessageOperations {
   private long decide(Shard shard, Record record) throws QueueException {
     return switch (replicas.shardClient(shard.number()).decide(record, timeout)) {
       case ApplyResult.Accepted(_, long changed) -> changed;
-      case ApplyResult.Refused(long index, String detail) ->
+      case ApplyResult.Refused(long index, _, String detail) ->
           throw new QueueException(Reason.INVALID, detail + " (log index " + index + ")");
     };
   }

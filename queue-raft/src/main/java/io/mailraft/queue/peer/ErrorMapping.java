@@ -2,6 +2,7 @@ package io.mailraft.queue.peer;
 
 import io.mailraft.api.link.Refused;
 import io.mailraft.queue.raft.BusyException;
+import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
 import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.OlderNodeException;
 import java.util.Optional;
@@ -12,38 +13,19 @@ final class ErrorMapping {
   private ErrorMapping() {}
 
   static Refused toFrame(Throwable error) {
-    return switch (unwrap(error)) {
+    Throwable cause = unwrap(error);
+    Refused.Builder frame = Refused.newBuilder().setDetail(String.valueOf(cause.getMessage()));
+    switch (cause) {
       case NotLeaderException notLeader ->
-          Refused.newBuilder()
-              .setReason(Refused.Reason.NOT_LEADER)
-              .setLeader(notLeader.leader().orElse(""))
-              .build();
-      case BusyException busy ->
-          Refused.newBuilder()
-              .setReason(Refused.Reason.BUSY)
-              .setDetail(String.valueOf(busy.getMessage()))
-              .build();
-      case DiskFullException full ->
-          Refused.newBuilder()
-              .setReason(Refused.Reason.DISK_FULL)
-              .setDetail(String.valueOf(full.getMessage()))
-              .build();
-      case OlderNodeException older ->
-          Refused.newBuilder()
-              .setReason(Refused.Reason.OLDER_NODE)
-              .setDetail(String.valueOf(older.getMessage()))
-              .build();
-      case IllegalArgumentException invalid ->
-          Refused.newBuilder()
-              .setReason(Refused.Reason.INVALID)
-              .setDetail(String.valueOf(invalid.getMessage()))
-              .build();
-      case Throwable other ->
-          Refused.newBuilder()
-              .setReason(Refused.Reason.STOPPING)
-              .setDetail(String.valueOf(other))
-              .build();
-    };
+          frame.setReason(Refused.Reason.NOT_LEADER).setLeader(notLeader.leader().orElse(""));
+      case TooManyDomainsException _ -> frame.setReason(Refused.Reason.TOO_MANY_DOMAINS);
+      case BusyException _ -> frame.setReason(Refused.Reason.BUSY);
+      case DiskFullException _ -> frame.setReason(Refused.Reason.DISK_FULL);
+      case OlderNodeException _ -> frame.setReason(Refused.Reason.OLDER_NODE);
+      case IllegalArgumentException _ -> frame.setReason(Refused.Reason.INVALID);
+      default -> frame.setReason(Refused.Reason.STOPPING).setDetail(cause.toString());
+    }
+    return frame.build();
   }
 
   static Throwable toException(String group, Refused refused) {
@@ -52,10 +34,12 @@ final class ErrorMapping {
           new NotLeaderException(
               group, Optional.of(refused.getLeader()).filter(name -> !name.isEmpty()));
       case BUSY -> new BusyException(refused.getDetail());
+      case TOO_MANY_DOMAINS -> new TooManyDomainsException(refused.getDetail());
       case DISK_FULL -> new DiskFullException(refused.getDetail());
       case OLDER_NODE -> new OlderNodeException(refused.getDetail());
       case INVALID -> new IllegalArgumentException(refused.getDetail());
-      case STOPPING, REASON_UNSPECIFIED, UNRECOGNIZED -> new PeerException(refused.getDetail());
+      case STOPPING, CHUNKS_GONE, KEY_USED, REASON_UNSPECIFIED, UNRECOGNIZED ->
+          new PeerException(refused.getDetail());
     };
   }
 

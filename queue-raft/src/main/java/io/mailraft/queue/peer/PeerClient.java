@@ -110,7 +110,9 @@ public final class PeerClient implements PeerService, AutoCloseable {
                       frame.getIndex() > 0
                           ? CompletableFuture.completedFuture(
                               new ApplyResult.Refused(
-                                  frame.getIndex(), frame.getRefused().getDetail()))
+                                  frame.getIndex(),
+                                  frame.getRefused().getReason(),
+                                  frame.getRefused().getDetail()))
                           : CompletableFuture.failedFuture(toError(group, frame));
                   case CLAIMS, CHECKSUM, EXPLAINED, ANSWERED, ROWS, STATUS, BODY_NOT_SET ->
                       CompletableFuture.failedFuture(unexpected(frame));

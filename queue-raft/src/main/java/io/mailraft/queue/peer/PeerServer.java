@@ -215,12 +215,11 @@ public final class PeerServer {
             AnswerFrame.newBuilder()
                 .setIndex(index)
                 .setAccepted(Accepted.newBuilder().setValue(value));
-        case ApplyResult.Refused(long index, String detail) ->
+        case ApplyResult.Refused(long index, Refused.Reason reason, String detail) ->
             // The index distinguishes a rejection by the state machine from one by this node.
             AnswerFrame.newBuilder()
                 .setIndex(index)
-                .setRefused(
-                    Refused.newBuilder().setReason(Refused.Reason.INVALID).setDetail(detail));
+                .setRefused(Refused.newBuilder().setReason(reason).setDetail(detail));
       };
     }
 

@@ -1,5 +1,7 @@
 package io.mailraft.queue.raft;
 
+import io.mailraft.api.link.Refused.Reason;
+
 /** Result of a proposed record after it was applied. */
 public sealed interface ApplyResult {
 
@@ -9,6 +11,16 @@ public sealed interface ApplyResult {
   /** The record took effect, now or when it was applied before. */
   record Accepted(long index, long value) implements ApplyResult {}
 
-  /** The record was applied and had no effect. Another attempt would have none either. */
-  record Refused(long index, String detail) implements ApplyResult {}
+  /**
+   * The record was applied and had no effect. Another attempt would have none either.
+   *
+   * @param reason code by which the proposing node decides
+   * @param detail text for people, which can differ between versions
+   */
+  record Refused(long index, Reason reason, String detail) implements ApplyResult {
+    /** Creates the refusal of an invalid record. */
+    public Refused(long index, String detail) {
+      this(index, Reason.INVALID, detail);
+    }
+  }
 }

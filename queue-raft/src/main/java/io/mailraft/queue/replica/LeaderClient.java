@@ -7,9 +7,9 @@ import io.mailraft.queue.peer.DiskFullException;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
+import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
 import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.shard.Shard;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -84,7 +84,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
    *
    * <ul>
    *   <li>{@code NO_MAJORITY} or {@code BUSY} after the timeout; {@code BUSY} at once for {@link
-   *       Shard#TOO_MANY_DOMAINS}
+   *       TooManyDomainsException}
    *   <li>{@code DISK_FULL}, {@code INVALID} or {@code OLDER_NODE} (a node does not support the
    *       record) if the leader rejects the record. The record is then certainly not stored. If an
    *       earlier attempt may have stored it, the reason is {@code NO_MAJORITY} instead
@@ -278,9 +278,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
         case OlderNodeException _ -> reject(Reason.OLDER_NODE, cause);
         case IllegalArgumentException _ -> reject(Reason.INVALID, cause);
         // This lasts too long for retries, and the record can have megabytes.
-        case BusyException busy
-            when String.valueOf(busy.getMessage()).startsWith(Shard.TOO_MANY_DOMAINS) ->
-            reject(Reason.BUSY, cause);
+        case TooManyDomainsException _ -> reject(Reason.BUSY, cause);
         // The leader has not stored the record.
         case BusyException _ -> scheduleRetry();
         default -> {

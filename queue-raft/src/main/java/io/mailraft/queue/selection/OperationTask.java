@@ -437,7 +437,7 @@ final class OperationTask {
           changed += applied;
           unchanged += Math.max(0, record.getDeliveriesCount() - applied - waiting);
         }
-        case ApplyResult.Refused(long index, String detail) ->
+        case ApplyResult.Refused(long index, _, String detail) ->
             throw new QueueException(Reason.INVALID, detail + " (log index " + index + ")");
       }
     }

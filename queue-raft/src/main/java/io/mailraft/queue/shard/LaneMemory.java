@@ -6,6 +6,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
+import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
 import io.mailraft.queue.shard.row.Lane;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -107,9 +108,8 @@ final class LaneMemory {
       long before = proposed.getAndAdd(needed);
       if (counters.bytes() >= bytesMax.getAsLong()) {
         return CompletableFuture.failedFuture(
-            new BusyException(
-                Shard.TOO_MANY_DOMAINS
-                    + ": "
+            new TooManyDomainsException(
+                "queued mail has too many recipient domains: "
                     + counters.lanes().size()
                     + " in this shard; wait, cancel mail or increase the heap"));
       }
@@ -118,7 +118,8 @@ final class LaneMemory {
       if (ofAccount > bytesMax.getAsLong() / SMALL_ACCOUNTS
           && ofAccount / ACCOUNT_FACTOR >= dueBytesMax(bytesMax.getAsLong()) - counters.bytes()) {
         return CompletableFuture.failedFuture(
-            new BusyException(Shard.TOO_MANY_DOMAINS + " of this account; wait or cancel mail"));
+            new TooManyDomainsException(
+                "queued mail has too many recipient domains of this account; wait or cancel mail"));
       }
       if (before + counters.bytes() >= bytesMax.getAsLong()) {
         return CompletableFuture.failedFuture(

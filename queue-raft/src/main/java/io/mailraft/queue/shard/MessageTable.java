@@ -2,6 +2,7 @@ package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.link.Refused.Reason;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.NotificationRef;
@@ -16,6 +17,7 @@ import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -74,7 +76,7 @@ final class MessageTable {
   }
 
   /** Stores a message. Returns the reason if the record is rejected. */
-  Optional<String> store(StoreMessage record, AppliedPosition at, Batch batch) {
+  Optional<ApplyResult> store(StoreMessage record, AppliedPosition at, Batch batch) {
     long stampMillis = at.stampMillis();
     MessageId id = MessageId.of(record.getId());
     if (isKnown(id, batch)) {
@@ -82,7 +84,7 @@ final class MessageTable {
     }
     Optional<String> problem = check(id, record);
     if (problem.isPresent()) {
-      return problem;
+      return Optional.of(new ApplyResult.Refused(at.index(), problem.get()));
     }
     int chunks = record.getChunks();
     byte[] uploadKey = ShardKeys.message(id);
@@ -90,7 +92,9 @@ final class MessageTable {
       chunks = 1;
       if (batch.contains(ShardKeys.UPLOAD, uploadKey)) {
         return Optional.of(
-            "message " + id + " has its content in the record, but chunks are stored as well");
+            new ApplyResult.Refused(
+                at.index(),
+                "message " + id + " has its content in the record, but chunks are stored as well"));
       }
       batch.put(
           ShardKeys.BODY,
@@ -100,15 +104,12 @@ final class MessageTable {
       BitSet stored = upload(id, batch).map(MessageTable::chunksOf).orElseGet(BitSet::new);
       if (stored.cardinality() != chunks || stored.length() != chunks) {
         // If chunks are missing, they were removed because the upload was idle for too long, and
-        // the client can start again. The text is not part of the state, so replicas of other
-        // versions may use another one.
+        // the client can start again.
         return Optional.of(
-            (stored.cardinality() < chunks ? Shard.CHUNKS_GONE + ": message " : "message ")
-                + id
-                + " needs "
-                + chunks
-                + " chunks, stored: "
-                + stored.cardinality());
+            new ApplyResult.Refused(
+                at.index(),
+                stored.cardinality() < chunks ? Reason.CHUNKS_GONE : Reason.INVALID,
+                "message " + id + " needs " + chunks + " chunks, stored: " + stored.cardinality()));
       }
       batch.delete(ShardKeys.UPLOAD, uploadKey);
     }

@@ -71,28 +71,8 @@ import org.slf4j.LoggerFactory;
  * they renew leases.
  */
 public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoCloseable {
-  /**
-   * Prefix of the rejection of a message whose chunks were removed. Nodes of other versions compare
-   * this text, so it must not change.
-   */
-  public static final String CHUNKS_GONE = "chunks of the message are gone";
-
-  /**
-   * Prefix of the rejection of a record for whose domains there is no memory. Nodes of other
-   * versions compare this text, so it must not change.
-   */
-  public static final String TOO_MANY_DOMAINS = "queued mail has too many recipient domains";
 
   private static final Logger LOG = LoggerFactory.getLogger(Shard.class);
-
-  /**
-   * Text of the rejection of a message whose idempotency key belongs to another request. Nodes of
-   * other versions compare this text, so it must not change.
-   */
-  public static final String OTHER_REQUEST = "the idempotency key was used for another request";
-
-  /** Text of the rejection of a message from a node that does not use the added shards yet. */
-  public static final String SHARDS_ADDED = "shards were just added; repeat the request";
 
   /** Time for which a shard keeps an idempotency key. */
   public static final Duration KEYS_REMEMBERED = HistoryRetention.KEYS_REMEMBERED;

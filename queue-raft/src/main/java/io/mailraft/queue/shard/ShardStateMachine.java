@@ -3,6 +3,7 @@ package io.mailraft.queue.shard;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.link.RecentResults;
+import io.mailraft.api.link.Refused.Reason;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DelayCheck;
@@ -305,7 +306,11 @@ final class ShardStateMachine implements ReplicatedState {
     return switch (record.getKindCase()) {
       case STORE_MESSAGE -> store(record.getStoreMessage(), at, batch);
       case STORE_CHUNK ->
-          result(at, messages.storeChunk(record.getStoreChunk(), at.stampMillis(), batch));
+          result(
+              at,
+              messages
+                  .storeChunk(record.getStoreChunk(), at.stampMillis(), batch)
+                  .map(text -> new ApplyResult.Refused(at.index(), text)));
       case DROP_UPLOADS -> {
         int dropped = 0;
         for (ByteString id : record.getDropUploads().getIdsList()) {
@@ -397,10 +402,8 @@ final class ShardStateMachine implements ReplicatedState {
     };
   }
 
-  private static ApplyResult result(AppliedPosition at, Optional<String> refusal) {
-    return refusal
-        .<ApplyResult>map(text -> new ApplyResult.Refused(at.index(), text))
-        .orElseGet(() -> new ApplyResult.Accepted(at.index(), 0));
+  private static ApplyResult result(AppliedPosition at, Optional<ApplyResult> refusal) {
+    return refusal.orElseGet(() -> new ApplyResult.Accepted(at.index(), 0));
   }
 
   /**
@@ -423,12 +426,14 @@ final class ShardStateMachine implements ReplicatedState {
       messages.dropUpload(id, batch);
       return known.get().fingerprint().equals(key.getFingerprint())
           ? new ApplyResult.Accepted(at.index(), known.get().stem())
-          : new ApplyResult.Refused(at.index(), Shard.OTHER_REQUEST);
+          : new ApplyResult.Refused(
+              at.index(), Reason.KEY_USED, "the idempotency key was used for another request");
     }
     if (record.getKeyShards() < IdempotencyKeys.fencedShards(batch)) {
-      return new ApplyResult.Refused(at.index(), Shard.SHARDS_ADDED);
+      return new ApplyResult.Refused(
+          at.index(), Reason.BUSY, "shards were just added; repeat the request");
     }
-    Optional<String> refusal = storeMessage(record, at, batch);
+    Optional<ApplyResult> refusal = storeMessage(record, at, batch);
     if (refusal.isPresent()) {
       return result(at, refusal);
     }
@@ -437,8 +442,8 @@ final class ShardStateMachine implements ReplicatedState {
   }
 
   /** Stores a message, and ends the deliveries that hooks have discarded. */
-  private Optional<String> storeMessage(StoreMessage record, AppliedPosition at, Batch batch) {
-    Optional<String> refusal = messages.store(record, at, batch);
+  private Optional<ApplyResult> storeMessage(StoreMessage record, AppliedPosition at, Batch batch) {
+    Optional<ApplyResult> refusal = messages.store(record, at, batch);
     if (refusal.isEmpty()) {
       for (Recipient recipient : record.getRecipientsList()) {
         if (!recipient.getDiscarded().isEmpty()) {
@@ -462,14 +467,17 @@ final class ShardStateMachine implements ReplicatedState {
    * Stores a notification and closes it, so that it is sent exactly once. A repeated record is
    * rejected, like that of another leader.
    */
-  private Optional<String> storeNotification(StoreMessage record, AppliedPosition at, Batch batch) {
+  private Optional<ApplyResult> storeNotification(
+      StoreMessage record, AppliedPosition at, Batch batch) {
     MessageId id = MessageId.of(record.getId());
     NotificationRef ref = record.getEnvelope().getNotification();
     if (!NotificationTable.isOpen(ref, batch)) {
       messages.dropUpload(id, batch);
-      return Optional.of("the notification is closed, or has more deliveries by now");
+      return Optional.of(
+          new ApplyResult.Refused(
+              at.index(), "the notification is closed, or has more deliveries by now"));
     }
-    Optional<String> refusal = storeMessage(record, at, batch);
+    Optional<ApplyResult> refusal = storeMessage(record, at, batch);
     if (refusal.isEmpty()) {
       var _ = messages.closeNotification(ref, Optional.of(id), at.stampMillis(), batch);
     }

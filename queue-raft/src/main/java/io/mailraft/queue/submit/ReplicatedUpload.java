@@ -1,5 +1,6 @@
 package io.mailraft.queue.submit;
 
+import io.mailraft.api.link.Refused;
 import io.mailraft.api.log.DropUploads;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
@@ -14,7 +15,6 @@ import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.replica.DiskSpaceMonitor;
 import io.mailraft.queue.replica.LeaderClient;
-import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.row.StoredTexts;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -158,20 +158,16 @@ final class ReplicatedUpload implements Upload {
     };
   }
 
-  private static QueueException rejection(ApplyResult.Refused refused) {
-    Reason reason = Reason.INVALID;
-    if (isOtherRequest(refused)) {
-      reason = Reason.KEY_USED;
-    } else if (refused.detail().startsWith(Shard.CHUNKS_GONE)) {
-      reason = Reason.COLLECTED;
-    } else if (refused.detail().equals(Shard.SHARDS_ADDED)) {
-      reason = Reason.BUSY;
-    }
+  static QueueException rejection(ApplyResult.Refused refused) {
+    // A code of a later version must not make the client give up its message.
+    Reason reason =
+        switch (refused.reason()) {
+          case INVALID -> Reason.INVALID;
+          case KEY_USED -> Reason.KEY_USED;
+          case CHUNKS_GONE -> Reason.COLLECTED;
+          default -> Reason.BUSY;
+        };
     return new QueueException(reason, refused.detail() + " (log index " + refused.index() + ")");
-  }
-
-  private static boolean isOtherRequest(ApplyResult.Refused refused) {
-    return refused.detail().equals(Shard.OTHER_REQUEST);
   }
 
   private ApplyResult awaitAnswer(CompletableFuture<ApplyResult> result) throws QueueException {
@@ -208,7 +204,8 @@ final class ReplicatedUpload implements Upload {
         awaitAnswer(shard.submit(Record.newBuilder().setStoreMessage(query).build(), timeout));
     return switch (result) {
       case ApplyResult.Accepted(long _, long stem) -> Optional.of(new MessageId(stem, id.shard()));
-      case ApplyResult.Refused refused when isOtherRequest(refused) -> throw rejection(refused);
+      case ApplyResult.Refused refused when refused.reason() == Refused.Reason.KEY_USED ->
+          throw rejection(refused);
       case ApplyResult.Refused _ -> Optional.empty();
     };
   }

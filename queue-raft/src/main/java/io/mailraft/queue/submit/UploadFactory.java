@@ -144,7 +144,8 @@ public final class UploadFactory {
           isReadable ? shards.get(shard).keyed(key.record()) : Optional.empty();
       if (found.isPresent()) {
         if (!found.get().fingerprint().equals(key.fingerprint())) {
-          throw new QueueException(Reason.KEY_USED, Shard.OTHER_REQUEST);
+          throw new QueueException(
+              Reason.KEY_USED, "the idempotency key was used for another request");
         }
         return Optional.of(found.get().id());
       }

@@ -14,6 +14,7 @@ import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.ReadRows;
 import io.mailraft.api.link.Reason;
+import io.mailraft.api.link.Refused;
 import io.mailraft.api.link.ReplicaStatus;
 import io.mailraft.api.link.ReplicaStatusRequest;
 import io.mailraft.api.link.RequestQuota;
@@ -239,8 +240,9 @@ class PeerClientTest {
     next().complete(new ApplyResult.Accepted(7, 9));
     assertThat(accepted.get(60, TimeUnit.SECONDS)).isEqualTo(new ApplyResult.Accepted(7, 9));
     CompletableFuture<ApplyResult> refused = client.propose(1, RECORD);
-    next().complete(new ApplyResult.Refused(8, "why"));
-    assertThat(refused.get(60, TimeUnit.SECONDS)).isEqualTo(new ApplyResult.Refused(8, "why"));
+    next().complete(new ApplyResult.Refused(8, Refused.Reason.CHUNKS_GONE, "why"));
+    assertThat(refused.get(60, TimeUnit.SECONDS))
+        .isEqualTo(new ApplyResult.Refused(8, Refused.Reason.CHUNKS_GONE, "why"));
     CompletableFuture<ApplyResult> elsewhere = client.propose(1, RECORD);
     next().completeExceptionally(new NotLeaderException("shard-0", Optional.of("n3")));
     assertThat(end(elsewhere)).isInstanceOf(NotLeaderException.class);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.mailraft.api.link.Refused;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.ForgetKeys;
 import io.mailraft.api.log.IdempotencyKey;
@@ -123,7 +124,7 @@ class KeysPropertyTest {
       assertThat(result).isEqualTo(new ApplyResult.Accepted(at.index(), first.stem()));
       met.merge(KeyResult.REPEATED, 1, Integer::sum);
     } else {
-      assertThat(result).isEqualTo(new ApplyResult.Refused(at.index(), Shard.OTHER_REQUEST));
+      assertThat(((ApplyResult.Refused) result).reason()).isEqualTo(Refused.Reason.KEY_USED);
       met.merge(KeyResult.OTHER_REQUEST, 1, Integer::sum);
     }
   }
