@@ -1,5 +1,6 @@
 package io.mailraft.ingress;
 
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.ClientNetwork;
 import io.micrometer.core.instrument.Counter;
@@ -17,9 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Load shedding for a heap that is nearly full: closes connections of clients (I13).
  *
- * <p>Budgets limit the memory that clients can hold. But their sum is larger than the heap, and
- * libraries keep state for a connection that no budget counts. Without this class, the process
- * would exit, and its replicas and deliveries with it.
+ * <p>{@link HeapShare} limits the memory that clients can hold. But libraries keep state for a
+ * connection that no share counts, and so can plugins. Without this class, the process would exit,
+ * and its replicas and deliveries with it.
  *
  * <p>Notifications of the collector would come too late: if clients keep most of what they
  * allocate, the live data grows from two thirds of the heap to all of it between two collections.
@@ -89,7 +90,7 @@ public final class ConnectionShedder implements AutoCloseable {
         return FUTILE_PAUSE;
       }
     }
-    long freeBytes = (long) ((FULL - used()) * runtime.maxMemory());
+    long freeBytes = (long) ((FULL - used()) * HeapShare.heapBytes());
     return Duration.ofMillis(
         Math.clamp(
             freeBytes / ALLOCATED_BYTES_PER_MILLI, INTERVAL_MILLIS_MIN, INTERVAL_MILLIS_MAX));
@@ -104,7 +105,7 @@ public final class ConnectionShedder implements AutoCloseable {
 
   /** Returns the used part of the largest possible heap, including garbage, from 0 to 1. */
   private double used() {
-    return (double) (runtime.totalMemory() - runtime.freeMemory()) / runtime.maxMemory();
+    return (double) (runtime.totalMemory() - runtime.freeMemory()) / HeapShare.heapBytes();
   }
 
   /** Returns all connections of the clients that have the most, and at least half of all. */

@@ -20,6 +20,7 @@ import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.queue.Queue;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.AccessControl;
 import java.util.function.UnaryOperator;
 
@@ -27,11 +28,6 @@ import java.util.function.UnaryOperator;
  * The calls of the HTTP listener that submit and list mail, and the resources that all calls share.
  */
 public final class HttpApi implements AutoCloseable {
-  /** Heap that a typical request needs in addition to its share of the heap budget, in bytes. */
-  private static final long REQUEST_BYTES = 512 << 10;
-
-  private static final int CONCURRENT_MIN = 16;
-  private static final int CONCURRENT_MAX = 4096;
 
   /** Limit of open pages of the web console. */
   private static final int LIVE_STREAMS_MAX = 100;
@@ -52,12 +48,11 @@ public final class HttpApi implements AutoCloseable {
     Queue queue = node.queue();
     AccessControl access = policy.access();
     HeapBudget budget = path.heap();
-    long heap = Runtime.getRuntime().maxMemory();
     HttpSubmissionContext context =
         HttpSubmissionContext.of(config, path, access, new HttpAcceptMetrics(node.metrics()));
     calls =
         new BlockingCalls(
-            Math.clamp(heap / REQUEST_BYTES, CONCURRENT_MIN, CONCURRENT_MAX),
+            HeapShare.HTTP_REQUESTS.capacity(2 * BlockingCalls.REQUEST_BYTES),
             context.stallTimeout(),
             context.requestTimeout(),
             budget);

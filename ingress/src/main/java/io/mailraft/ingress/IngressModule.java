@@ -17,6 +17,7 @@ import io.mailraft.policy.PolicyModule;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.AccessControl;
 import io.mailraft.security.auth.ClientConnection;
@@ -74,7 +75,7 @@ public final class IngressModule {
             uploads,
             zones(),
             context.clock(),
-            HeapBudget.ofHeap(),
+            new HeapBudget(HeapShare.SUBMISSIONS),
             policy.hooks()::acquire,
             rules);
     this.api = new HttpApi(context, policy, path, audit);
@@ -99,7 +100,7 @@ public final class IngressModule {
     add(
         listener,
         new SubmissionPath(
-            context.node(), reports, zones(), context.clock(), HeapBudget.forReports()),
+            context.node(), reports, zones(), context.clock(), new HeapBudget(HeapShare.REPORTS)),
         recipients,
         new ListenerSecurity(Optional.empty(), access.security(listener.tls()).identity()));
   }

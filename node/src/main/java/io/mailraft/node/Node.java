@@ -64,6 +64,7 @@ import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.Router;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.runtime.tls.HttpClients;
@@ -317,6 +318,7 @@ public final class Node implements AutoCloseable {
         .setAdmin(config.admin().listen().toString())
         .setHttp(config.http().listen().toString())
         .addAllSmtp(config.smtp().stream().map(listener -> listener.listen().toString()).toList())
+        .setHeapBytes(HeapShare.heapBytes())
         .setVersion(Version.text())
         .setReplyRules(ShippedRules.NEWEST)
         .build();

@@ -26,6 +26,7 @@ import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.auth.AccessControl;
 import io.mailraft.security.secrets.SecretStore;
@@ -37,8 +38,6 @@ import java.util.function.UnaryOperator;
 
 /** Creates and starts the parts of a node that decide about clients, messages and deliveries. */
 public final class PolicyModule implements AutoCloseable {
-  /** Part of the heap for content that is stored before it is submitted. */
-  private static final int SPOOL_HEAP_DIVISOR = 16;
 
   private static final SmtpReply SUPPRESSION_CHANGED =
       SmtpReply.of(451, "4.3.5", "The suppression list has changed");
@@ -74,10 +73,7 @@ public final class PolicyModule implements AutoCloseable {
     MailraftConfig config = context.config();
     SecretStore secrets = security.secrets();
     this.spool =
-        new Spool(
-            config.node().dataDir(),
-            config.queue().minFreeBytes(),
-            Runtime.getRuntime().maxMemory() / SPOOL_HEAP_DIVISOR);
+        new Spool(config.node().dataDir(), config.queue().minFreeBytes(), HeapShare.SPOOL.limit());
     this.forwardedSenders = new SrsSenders(queue::settings, secrets, context.clock());
     this.hooks =
         new Hooks(

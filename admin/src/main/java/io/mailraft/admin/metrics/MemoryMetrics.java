@@ -4,8 +4,11 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Suppliers;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.replica.ReplicaHealth;
+import io.mailraft.runtime.memory.HeapShare;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -15,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -30,6 +34,23 @@ final class MemoryMetrics {
 
   /** Registers the metrics. */
   static void bind(MeterRegistry registry, ReplicaHealth health) {
+    for (HeapShare share : HeapShare.values()) {
+      Tags tags = Tags.of("share", share.name().toLowerCase(Locale.ROOT));
+      Gauge.builder("mailraft.memory.share.used", share::used)
+          .description("Estimated use of a share of the heap")
+          .baseUnit("bytes")
+          .tags(tags)
+          .register(registry);
+      Gauge.builder("mailraft.memory.share.limit", share::limit)
+          .description("Size of a share of the heap")
+          .baseUnit("bytes")
+          .tags(tags)
+          .register(registry);
+      FunctionCounter.builder("mailraft.memory.share.refusals", share, HeapShare::refusals)
+          .description("Refusals, waits and evictions because a share of the heap was used up")
+          .tags(tags)
+          .register(registry);
+    }
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
     List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
     Supplier<List<GroupMetrics>> groups = Suppliers.memoizeWithExpiration(health::groups, MAX_AGE);

@@ -28,6 +28,7 @@ import io.mailraft.ingress.http.connection.GuardedServers;
 import io.mailraft.ingress.http.connection.OpenResponseLimit;
 import io.mailraft.ingress.http.connection.SharedResponse;
 import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
@@ -60,9 +61,6 @@ final class HttpListener {
   private static final Duration QUIET = Duration.ofMillis(50);
 
   private static final Duration REQUESTS_GRACE = Duration.ofSeconds(3);
-
-  /** Strangers get fewer connections than clients of the API, because both share the heap. */
-  private static final long HEAP_PER_PUBLIC_CONNECTION = 1 << 20;
 
   private final HttpConfig config;
   private final ListenerSecurity security;
@@ -116,7 +114,8 @@ final class HttpListener {
   Server server(
       PrometheusMeterRegistry metrics, NodeHealth health, Consumer<ServerBuilder> routes) {
     ServerBuilder server =
-        builder(new ConnectionAdmission(config)).errorHandler(new JsonErrorHandler());
+        builder(new ConnectionAdmission(config, HeapShare.HTTP_CONNECTIONS))
+            .errorHandler(new JsonErrorHandler());
     guard(server);
     server
         .service(ALIVE, (context, request) -> liveness(health.stall()))
@@ -135,10 +134,8 @@ final class HttpListener {
    * Builds a server that passes all requests of all clients to one service, without starting it.
    */
   Server publicServer(HttpService service, Consumer<ServerBuilder> customizer) {
-    int connections =
-        Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_PER_PUBLIC_CONNECTION, 64, 1024);
     ServerBuilder server =
-        builder(new ConnectionAdmission(config, connections))
+        builder(new ConnectionAdmission(config, HeapShare.UNSUBSCRIBE_CONNECTIONS))
             .serviceUnder("/", service)
             .decorator(new OpenResponseLimit());
     customizer.accept(server);

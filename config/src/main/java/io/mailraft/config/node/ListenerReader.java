@@ -143,7 +143,7 @@ public final class ListenerReader {
     String hostname = section.value("hostname", LocalHostName.get(), ListenerReader::hostname);
     SmtpConfig listener =
         new SmtpConfig(
-            "reports",
+            SmtpConfig.REPORTS,
             listen,
             hostname,
             "postmaster@" + hostname,

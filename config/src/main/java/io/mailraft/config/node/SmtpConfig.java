@@ -63,6 +63,9 @@ public record SmtpConfig(
     boolean scheduleByDate,
     List<PublicAddress> publicAddresses) {
 
+  /** Name of the listener for reports. */
+  public static final String REPORTS = "reports";
+
   public SmtpConfig {
     allow = List.copyOf(allow);
     proxies = List.copyOf(proxies);

@@ -1,8 +1,9 @@
 package io.mailraft.delivery.content;
 
 import io.mailraft.delivery.MessageContentReader.OpenContent;
+import io.mailraft.runtime.memory.HeapPermits;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
-import java.util.concurrent.Semaphore;
 
 /**
  * Permit of one transaction to have a large header section in memory (I13). Conversion and signing
@@ -16,22 +17,15 @@ final class LargeHeaderPermit {
   /** Heap for all copies of a section of 1 MiB, which is the default limit. */
   private static final int HEAP_PER_PERMIT = 8 << 20;
 
-  private static final int HEAP_DIVISOR = 8;
-
-  private static final Semaphore PERMITS =
-      new Semaphore(
-          Math.clamp(
-              Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / HEAP_PER_PERMIT,
-              1,
-              Integer.MAX_VALUE),
-          true);
+  private static final HeapPermits PERMITS =
+      new HeapPermits(HeapShare.LARGE_HEADERS, HEAP_PER_PERMIT);
 
   private boolean isHeld;
 
   /** Waits for the permit if a section of this size needs it. */
   void acquireFor(int sectionBytes) {
     if (sectionBytes > FREE_BYTES && !isHeld) {
-      PERMITS.acquireUninterruptibly();
+      PERMITS.acquire();
       isHeld = true;
     }
   }

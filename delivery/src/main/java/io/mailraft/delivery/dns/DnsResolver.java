@@ -1,10 +1,11 @@
 package io.mailraft.delivery.dns;
 
 import com.github.benmanes.caffeine.cache.AsyncCache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.delivery.cache.HeapCaches;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,12 +62,6 @@ public final class DnsResolver {
   private static final Duration TTL_MIN = Duration.ofSeconds(1);
   private static final Duration NEGATIVE_TTL = Duration.ofSeconds(60);
   private static final Duration FAILURE_TTL = Duration.ofSeconds(10);
-
-  /**
-   * Limit of the cache by the approximate heap use of its answers; at most about 50,000 usual ones.
-   */
-  private static final long CACHE_BYTES_MAX =
-      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
 
   private static final int ANSWER_BYTES = 300;
   private static final int RECORD_BYTES = 250;
@@ -129,7 +124,7 @@ public final class DnsResolver {
   private final Semaphore optionalLookups = new Semaphore(OPTIONAL_LOOKUPS_MAX);
 
   /** Memory for large answers that wait for their validation, in bytes. */
-  private final Semaphore validationMemory = new Semaphore((int) CACHE_BYTES_MAX);
+  private final Semaphore validationMemory = new Semaphore((int) HeapShare.DNS_VALIDATION.limit());
 
   private final boolean validates;
   private volatile Upstream upstream;
@@ -155,13 +150,13 @@ public final class DnsResolver {
     this.upstream =
         upstream(systemSettings().orElseGet(() -> new ResolverSettings(addresses, List.of())));
     this.answers =
-        Caffeine.newBuilder()
-            .maximumWeight(CACHE_BYTES_MAX)
+        HeapCaches.builder(HeapShare.DNS_CACHE)
             .weigher(
                 (Question question, Answer answer) -> question.name().length() + heapBytes(answer))
             .executor(executor)
             .expireAfter(Expiry.<Question, Answer>creating((question, answer) -> ttl(answer)))
             .buildAsync();
+    HeapCaches.observe(HeapShare.DNS_CACHE, answers.synchronous());
   }
 
   private Optional<ResolverSettings> systemSettings() {

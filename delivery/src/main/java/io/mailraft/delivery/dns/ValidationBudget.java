@@ -1,5 +1,6 @@
 package io.mailraft.delivery.dns;
 
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -106,17 +107,19 @@ final class ValidationBudget implements Executor {
 
   private void reserve(int bytes) {
     int shared = Math.max(0, bytes - ownBytesLeft);
-    if (released || !sharedBytes.tryAcquire(shared)) {
+    if (released || !HeapShare.DNS_VALIDATION.admits(sharedBytes.tryAcquire(shared))) {
       throw exceeded("too many large answers wait for their validation");
     }
     ownBytesLeft -= bytes - shared;
     reservedBytes += shared;
+    HeapShare.DNS_VALIDATION.add(shared);
   }
 
   /** Frees the shared memory at the end of the lookup. */
   synchronized void release() {
     released = true;
     sharedBytes.release(reservedBytes);
+    HeapShare.DNS_VALIDATION.release(reservedBytes);
     reservedBytes = 0;
   }
 

@@ -1,17 +1,16 @@
 package io.mailraft.delivery.engine;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.mailraft.delivery.smtp.SmtpConnection;
+import io.mailraft.runtime.memory.HeapShare;
 import java.lang.management.ManagementFactory;
 
 /**
  * Connections that a node can afford for its zones without a limit (I9).
  *
- * @param heapBytes maximum size of the heap
  * @param files maximum number of open files
  */
-public record ConnectionBudget(long heapBytes, long files) {
-  /** A connection and its claims need about a sixth of this. */
-  private static final int HEAP_BYTES_PER_CONNECTION = 96 << 10;
+public record ConnectionBudget(long files) {
 
   /** The other files are for DNS lookups, clients and the queue. */
   private static final int FILES_PER_CONNECTION = 3;
@@ -25,7 +24,6 @@ public record ConnectionBudget(long heapBytes, long files) {
   /** Returns the budget of this process. */
   public static ConnectionBudget ofProcess() {
     return new ConnectionBudget(
-        Runtime.getRuntime().maxMemory(),
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             ? unix.getMaxFileDescriptorCount()
             : Long.MAX_VALUE);
@@ -38,10 +36,8 @@ public record ConnectionBudget(long heapBytes, long files) {
    * @param weight weight of this node in the zone, relative to the highest one: 0 to 1
    */
   public int ofZone(int zones, double weight) {
-    long all =
-        Math.min(
-            NODE_MAX,
-            Math.min(heapBytes / HEAP_BYTES_PER_CONNECTION, files / FILES_PER_CONNECTION));
+    long ofHeap = HeapShare.OUTBOUND_CONNECTIONS.capacity(SmtpConnection.HEAP_BYTES);
+    long all = Math.min(NODE_MAX, Math.min(ofHeap, files / FILES_PER_CONNECTION));
     long even = Math.max(ZONE_MIN, all / zones);
     return (int) Math.ceil(even * weight);
   }

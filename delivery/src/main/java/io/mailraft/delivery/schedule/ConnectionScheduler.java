@@ -3,7 +3,9 @@ package io.mailraft.delivery.schedule;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.Turns;
+import io.mailraft.delivery.smtp.SmtpConnection;
 import io.mailraft.runtime.flow.FairQueue;
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -56,6 +58,7 @@ final class ConnectionScheduler {
     this.sites = sites;
     this.limits = limits;
     this.connectionsMax = connectionsMax;
+    HeapShare.OUTBOUND_CONNECTIONS.observe(this, own -> own.inUse() * SmtpConnection.HEAP_BYTES);
   }
 
   void connectionsMax(int most) {

@@ -1,12 +1,13 @@
 package io.mailraft.delivery.schedule;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.value.SitePattern;
+import io.mailraft.delivery.cache.HeapCaches;
 import io.mailraft.delivery.route.Source;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.List;
 
@@ -15,9 +16,6 @@ import java.util.List;
  * the process ends or the cache is full; the next reply of the site then restores them.
  */
 public final class SourceHealthCache {
-  /** Limit of the cache by its approximate heap use; at most about 40,000 usual entries. */
-  private static final long CACHE_BYTES_MAX =
-      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
 
   private static final int ENTRY_BYTES = 700;
 
@@ -36,11 +34,12 @@ public final class SourceHealthCache {
   }
 
   private final Cache<Key, SourceHealth> all =
-      Caffeine.newBuilder()
-          .maximumWeight(CACHE_BYTES_MAX)
-          .weigher(SourceHealthCache::heapBytes)
-          .expireAfter(Expiry.<Key, SourceHealth>accessing((key, health) -> kept(health)))
-          .build();
+      HeapCaches.observe(
+          HeapShare.SITE_CACHE,
+          HeapCaches.builder(HeapShare.SITE_CACHE)
+              .weigher(SourceHealthCache::heapBytes)
+              .expireAfter(Expiry.<Key, SourceHealth>accessing((key, health) -> kept(health)))
+              .build());
 
   /** Returns the health of a source at a site. */
   SourceHealth of(Source source, String site) {

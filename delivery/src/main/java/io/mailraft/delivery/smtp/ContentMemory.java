@@ -1,5 +1,6 @@
 package io.mailraft.delivery.smtp;
 
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,25 +21,19 @@ final class ContentMemory {
   /** Four chunks: one is sent, one waits, and two were read ahead. */
   private static final int TRANSACTION_BYTES_MAX = 1 << 20;
 
-  private static final int HEAP_DIVISOR = 8;
-
-  /** Minimum on a small heap, so that large messages still use many connections. */
-  private static final long BYTES_MIN = 24L << 20;
-
-  private static final long LARGE_BYTES =
-      Math.max(BYTES_MIN, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
-  private static final ContentMemory LARGE = new ContentMemory(LARGE_BYTES);
-  private static final ContentMemory SMALL = new ContentMemory(LARGE_BYTES / 2);
+  private static final ContentMemory LARGE = new ContentMemory(HeapShare.LARGE_CONTENT);
+  private static final ContentMemory SMALL = new ContentMemory(HeapShare.SMALL_CONTENT);
 
   /** The connections of the node limit the size. */
   private final SequencedSet<Reservation> waiting = new LinkedHashSet<>();
 
-  private final long totalBytes;
+  private final HeapShare share;
   private long freeBytes;
 
-  ContentMemory(long bytes) {
-    this.totalBytes = Math.max(bytes, TRANSACTION_BYTES_MAX);
-    this.freeBytes = totalBytes;
+  private ContentMemory(HeapShare share) {
+    this.share = share;
+    this.freeBytes = share.limit();
+    share.observe(this, memory -> share.limit() - memory.freeBytes);
   }
 
   /** Returns the memory of this process for messages of a size. */
@@ -48,7 +43,7 @@ final class ContentMemory {
 
   /** Returns whether content may be read before its host asks for it, which can take minutes. */
   synchronized boolean isPlentiful() {
-    return freeBytes > totalBytes / 2;
+    return freeBytes > share.limit() / 2;
   }
 
   /**
@@ -60,6 +55,7 @@ final class ContentMemory {
     Reservation reservation =
         new Reservation(Math.min(COPIES * messageBytes, TRANSACTION_BYTES_MAX), onReserved);
     synchronized (this) {
+      share.admits(waiting.isEmpty() && reservation.bytes <= freeBytes);
       waiting.add(reservation);
     }
     admitWaiting();

@@ -46,6 +46,9 @@ import org.slf4j.LoggerFactory;
  * earlier, or when the timer fires before the deadline.
  */
 public final class SmtpConnection extends ChannelInboundHandlerAdapter {
+  /** Estimate for a connection and its claims. */
+  public static final long HEAP_BYTES = 16 << 10;
+
   private static final Logger LOG = LoggerFactory.getLogger(SmtpConnection.class);
   private static final Duration QUIT_TIMEOUT = Duration.ofSeconds(5);
 

@@ -1,10 +1,11 @@
 package io.mailraft.delivery.tls;
 
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.delivery.cache.HeapCaches;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,10 +30,6 @@ import org.xbill.DNS.Type;
  */
 public final class StsPolicies implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StsPolicies.class);
-
-  /** Limit of the cache by the approximate heap use; at most about 50,000 usual policies. */
-  private static final long CACHE_BYTES_MAX =
-      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 32);
 
   private static final int DOMAIN_BYTES = 300;
   private static final int PATTERN_BYTES = 80;
@@ -70,13 +67,13 @@ public final class StsPolicies implements AutoCloseable {
     this.clock = clock;
     this.executor = executor;
     this.policies =
-        Caffeine.newBuilder()
-            .maximumWeight(CACHE_BYTES_MAX)
+        HeapCaches.builder(HeapShare.STS_CACHE)
             .weigher(
                 (String domain, Optional<StsPolicy> policy) -> domain.length() + heapBytes(policy))
             .expireAfterWrite(CHECKED_EVERY)
             .executor(executor)
             .buildAsync((domain, _) -> find(domain));
+    HeapCaches.observe(HeapShare.STS_CACHE, policies.synchronous());
   }
 
   /** Returns the approximate heap use. */

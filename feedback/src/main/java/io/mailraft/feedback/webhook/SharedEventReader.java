@@ -8,6 +8,7 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -133,6 +134,7 @@ final class SharedEventReader implements AutoCloseable {
   }
 
   void start() {
+    HeapShare.WEBHOOK_EVENTS.observe(this, reader -> reader.window.map(Window::bytes).orElse(0L));
     thread.start();
   }
 
@@ -213,6 +215,7 @@ final class SharedEventReader implements AutoCloseable {
     EventCursor start = before.start();
     long bytes = before.bytes() + page.bytes();
     while (!pages.isEmpty() && (bytes > bytesMax || pages.size() >= PAGES_MAX)) {
+      HeapShare.WEBHOOK_EVENTS.admits(bytes <= bytesMax);
       Page oldest = pages.removeFirst();
       long left = oldest.keptUntilNanos() - System.nanoTime();
       TimeUnit.NANOSECONDS.sleep(left); // Gives the senders time to read the page.

@@ -9,6 +9,7 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -29,10 +30,6 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   private static final Duration REVIEW_INTERVAL = Duration.ofMillis(500);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
-
-  /** Heap for the newest events. */
-  private static final long SHARED_BYTES_MAX =
-      Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 16);
 
   private final Queue queue;
   private final WebhookClient client;
@@ -134,7 +131,8 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
     } else if (events.isEmpty()) {
       events =
           Optional.of(
-              new SharedEventReader(queue.history(), clock, metrics::read, SHARED_BYTES_MAX));
+              new SharedEventReader(
+                  queue.history(), clock, metrics::read, HeapShare.WEBHOOK_EVENTS.limit()));
       events.get().start();
     }
     for (WebhookConfig endpoint : endpoints.values()) {

@@ -4,6 +4,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.ingress.smtp.SmtpEvents.Refusal;
 import io.mailraft.runtime.limit.KeyedPermits;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.ClientNetwork;
 import java.net.InetAddress;
 import java.util.List;
@@ -14,6 +15,8 @@ import java.util.Optional;
  * number per client (an IPv4 address or an IPv6 /64).
  */
 final class ConnectionLimiter {
+  private static final HeapShare HEAP = HeapShare.SMTP_SESSIONS;
+
   private final SmtpConfig config;
   private final int connectionsMax;
   private final KeyedPermits byNetwork = new KeyedPermits(Integer.MAX_VALUE);
@@ -75,10 +78,15 @@ final class ConnectionLimiter {
           return Optional.of(Refusal.STOPPING);
         }
         if (open >= connectionsMax) {
+          HEAP.admits(connectionsMax == config.maxConnections());
           return Optional.of(Refusal.TOO_MANY_CONNECTIONS);
         }
         if (!proxy && !count()) {
           return Optional.of(Refusal.TOO_MANY_OF_ADDRESS);
+        }
+        if (!HEAP.admits(HEAP.tryReserve(SessionLimit.bytes(config)))) {
+          uncount();
+          return Optional.of(Refusal.TOO_MANY_CONNECTIONS);
         }
         entered = true;
         open++;
@@ -118,6 +126,7 @@ final class ConnectionLimiter {
         uncount();
         entered = false;
         open--;
+        HEAP.release(SessionLimit.bytes(config));
         ConnectionLimiter.this.notifyAll();
       }
     }

@@ -1,8 +1,10 @@
 package io.mailraft.ingress.smtp;
 
 import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Number of SMTP sessions that the heap can hold, divided among the listeners in proportion to
@@ -21,8 +23,6 @@ public final class SessionLimit {
   /** Additional heap for the beginning of a report. */
   private static final int REPORT_BYTES = 128 << 10;
 
-  private static final int HEAP_PART = 4;
-
   private final long availableBytes;
   private final long configuredBytes;
 
@@ -31,21 +31,24 @@ public final class SessionLimit {
    * @param configuredBytes heap for {@code maxConnections} sessions of all listeners
    */
   SessionLimit(long heapBytes, long configuredBytes) {
-    this.availableBytes = heapBytes / HEAP_PART;
+    this.availableBytes = HeapShare.SMTP_SESSIONS.limit(heapBytes);
     this.configuredBytes = configuredBytes;
   }
 
   /** Returns the limit for the heap of this JVM. */
   public static SessionLimit ofHeap(List<SmtpConfig> listeners, Optional<SmtpConfig> reports) {
     return new SessionLimit(
-        Runtime.getRuntime().maxMemory(),
-        listeners.stream().mapToLong(listener -> bytes(listener, 0)).sum()
-            + reports.map(listener -> bytes(listener, REPORT_BYTES)).orElse(0L));
+        HeapShare.heapBytes(),
+        Stream.concat(listeners.stream(), reports.stream())
+            .mapToLong(listener -> listener.maxConnections() * bytes(listener))
+            .sum());
   }
 
-  private static long bytes(SmtpConfig listener, long additionalBytes) {
-    return listener.maxConnections()
-        * (SESSION_BYTES + (listener.tls().isPresent() ? TLS_BYTES : 0) + additionalBytes);
+  /** Returns the heap for one session. */
+  static long bytes(SmtpConfig listener) {
+    return (long) SESSION_BYTES
+        + (listener.tls().isPresent() ? TLS_BYTES : 0)
+        + (listener.name().equals(SmtpConfig.REPORTS) ? REPORT_BYTES : 0);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.ListenerSecurity;
 import java.io.IOException;
@@ -29,7 +30,7 @@ final class LoadTarget {
                 new MemoryUploads(false),
                 submission -> (address, domain) -> Listener.zone("default"),
                 InstantSource.system(),
-                HeapBudget.ofHeap(),
+                new HeapBudget(HeapShare.SUBMISSIONS),
                 () -> HookChain.NONE),
             recipient -> Optional.of(recipient.substring(recipient.lastIndexOf('@') + 1)),
             new RecordedEvents(false),

@@ -8,6 +8,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.ListenerSecurity;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +39,7 @@ final class Settings {
   boolean scheduleByDate;
   ListenerSecurity security = ListenerSecurity.NONE;
   Supplier<HookChain> hooks = () -> HookChain.NONE;
-  HeapBudget heap = HeapBudget.ofHeap();
+  HeapBudget heap = new HeapBudget(HeapShare.SUBMISSIONS);
   int connectionsThatFitHeap = Integer.MAX_VALUE;
 
   SmtpConfig config() {

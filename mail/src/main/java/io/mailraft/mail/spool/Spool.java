@@ -1,6 +1,7 @@
 package io.mailraft.mail.spool;
 
 import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -49,11 +50,15 @@ public final class Spool {
   }
 
   /** Reserves memory without waiting. Returns whether it was available. */
-  boolean takeMemory(int bytes) {
-    return pieces.tryAcquire(bytes / PIECE_BYTES);
+  synchronized boolean takeMemory(int bytes) {
+    return HeapShare.SPOOL.admits(
+            pieces.availablePermits() >= bytes / PIECE_BYTES
+                && HeapShare.SPOOL.tryReserveExtra(bytes))
+        && pieces.tryAcquire(bytes / PIECE_BYTES);
   }
 
   void giveBackMemory(int bytes) {
+    HeapShare.SPOOL.release(bytes);
     pieces.release(bytes / PIECE_BYTES);
   }
 

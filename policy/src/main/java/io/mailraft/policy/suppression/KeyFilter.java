@@ -4,6 +4,7 @@ import com.google.common.hash.BloomFilter;
 import com.google.common.hash.Funnels;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,9 +25,8 @@ final class KeyFilter implements KeyValueTable.Listener {
   private static final int CAPACITY_MIN = 1 << 16;
   private static final double FALSE_POSITIVES = 0.01;
 
-  /** Limits a filter to about 4 % of the heap. With more keys, more mail needs a read from disk. */
-  private static final int CAPACITY_MAX =
-      Math.clamp(Runtime.getRuntime().maxMemory() / 32, CAPACITY_MIN, 100_000_000);
+  /** A key needs ten bits. With more keys, more mail needs a read from disk. */
+  private static final long CAPACITY_MAX = HeapShare.SUPPRESSION_FILTER.limit() * 8 / 10;
 
   private final Function<String, List<String>> pages;
   private final AtomicBoolean building = new AtomicBoolean();
@@ -96,6 +96,8 @@ final class KeyFilter implements KeyValueTable.Listener {
       BloomFilter<String> filter =
           BloomFilter.create(
               Funnels.unencodedCharsFunnel(), Math.min(capacity, CAPACITY_MAX), FALSE_POSITIVES);
+      HeapShare.SUPPRESSION_FILTER.admits(capacity <= CAPACITY_MAX);
+      HeapShare.SUPPRESSION_FILTER.observe(filter, _ -> Math.min(capacity, CAPACITY_MAX) * 10 / 8);
       long before;
       synchronized (this) {
         next = Optional.of(filter);

@@ -5,6 +5,7 @@ import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
 import io.mailraft.queue.grants.QuotaTable.Row;
 import io.mailraft.queue.grants.QuotaTable.Share;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,7 +53,7 @@ final class QuotaAllocator {
    * domains, and must use up neither the heap nor the room for the counters of accounts.
    */
   static final long DOMAIN_COUNTERS_MAX =
-      Math.min(COUNTERS_MAX / 4 * 3, Runtime.getRuntime().maxMemory() / 4 / COUNTER_BYTES);
+      Math.min(COUNTERS_MAX / 4 * 3, HeapShare.QUOTA_COUNTERS.capacity(COUNTER_BYTES));
 
   /**
    * A node's request.
@@ -159,6 +160,7 @@ final class QuotaAllocator {
    */
   QuotaAllocator(QuotaTable table, Function<QuotaCounter, OptionalInt> limits, long nowNanos) {
     this.table = table;
+    HeapShare.QUOTA_COUNTERS.observe(table, all -> (long) all.rows().size() * COUNTER_BYTES);
     this.limits = limits;
     this.forgotAt = nowNanos;
   }
@@ -267,8 +269,9 @@ final class QuotaAllocator {
    * @param deciding number of counters in the current decision, which may all be new
    */
   private boolean hasRoom(QuotaCounter counter, int deciding) {
-    return table.rows().size() + deciding
-        < (counter.scope() == QuotaCounter.Scope.DOMAIN ? DOMAIN_COUNTERS_MAX : COUNTERS_MAX);
+    return HeapShare.QUOTA_COUNTERS.admits(
+        table.rows().size() + deciding
+            < (counter.scope() == QuotaCounter.Scope.DOMAIN ? DOMAIN_COUNTERS_MAX : COUNTERS_MAX));
   }
 
   private Optional<QuotaGrant> answer(

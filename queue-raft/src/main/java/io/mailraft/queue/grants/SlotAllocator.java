@@ -5,6 +5,7 @@ import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
 import io.mailraft.api.stored.StoredSlots;
 import io.mailraft.config.receiver.Throttle;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,7 +54,7 @@ final class SlotAllocator {
   private static final long BUDGET_GRANT_MAX = 1000;
 
   /** Memory above which further sites wait for a counter. Senders choose the number of sites. */
-  private static final long BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+  private static final long BYTES_MAX = HeapShare.THROTTLE_COUNTERS.limit();
 
   /** Estimate for a counter here and in the table, without the two copies of its name. */
   private static final int COUNTER_BYTES = 500;
@@ -112,6 +113,7 @@ final class SlotAllocator {
   SlotAllocator(
       Map<String, StoredSlots> next, Function<String, Optional<SlotSpacing>> spacings, long now) {
     this.spacings = spacings;
+    HeapShare.THROTTLE_COUNTERS.observe(this, allocator -> allocator.bytes);
     next.forEach(
         (name, slot) -> add(name, slot.getNextNanos(), now).spacingNanos = slot.getSpacingNanos());
   }
@@ -153,6 +155,7 @@ final class SlotAllocator {
     String name = request.demand().getCounter();
     Counter known = counters.get(name);
     if (known == null && bytes >= BYTES_MAX && Throttle.isOfSite(name)) {
+      HeapShare.THROTTLE_COUNTERS.countRefusal();
       return Optional.empty(); // The node asks again.
     }
     Counter counter = known == null ? add(name, Long.MIN_VALUE, now) : known;

@@ -22,6 +22,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.KeyValueStore.Updated;
 import io.mailraft.runtime.flow.Sender;
+import io.mailraft.runtime.memory.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ public final class AutomaticActions implements AutoCloseable {
   private final Events events;
   private final InstantSource clock;
   private final RefusalReporter reporter = new RefusalReporter();
-  private final RefusalWindows windows = new RefusalWindows(Runtime.getRuntime().maxMemory());
+  private final RefusalWindows windows = new RefusalWindows(HeapShare.heapBytes());
   private final OutageTimers outages = new OutageTimers();
   private final AtomicInteger waitingBytes = new AtomicInteger();
   private final AtomicBoolean tidying = new AtomicBoolean();

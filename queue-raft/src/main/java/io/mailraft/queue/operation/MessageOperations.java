@@ -24,6 +24,8 @@ import io.mailraft.queue.shard.PageBuilder;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.runtime.memory.HeapPermits;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,8 +35,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,9 +53,8 @@ public final class MessageOperations {
   /** Number of deliveries up to which a message needs no turn. */
   private static final int SMALL = 4;
 
-  /** Turns for the pages of larger messages: one for each 128 MiB of heap. A page needs 10 MB. */
-  private static final Semaphore TURNS =
-      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() >> 27, 1, 16), true);
+  /** Turns for the pages of larger messages. */
+  private static final HeapPermits TURNS = new HeapPermits(HeapShare.LARGE_OPERATIONS, 8 << 20);
 
   private final NodeReplicas replicas;
   private final QueueBrowser browser;
@@ -203,7 +202,7 @@ public final class MessageOperations {
 
   private void awaitTurn() throws QueueException {
     try {
-      if (!TURNS.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!TURNS.tryAcquire(timeout)) {
         throw new QueueException(
             Reason.BUSY, "too many messages with many recipients are being changed; try again");
       }

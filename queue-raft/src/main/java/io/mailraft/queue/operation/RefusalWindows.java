@@ -2,6 +2,7 @@ package io.mailraft.queue.operation;
 
 import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -19,8 +20,8 @@ final class RefusalWindows {
   /** Maximum number of receivers; the one without refusals for the longest time is dropped. */
   private final int windowsMax;
 
-  /** Heap of the node for each receiver: 32 times its window and its share of the mailboxes. */
-  private static final int HEAP_PER_WINDOW = 48 << 10;
+  /** Heap for a receiver, with its share of the mailboxes. */
+  private static final long WINDOW_BYTES = 1536;
 
   /** Parts into which the time of a rule is divided. */
   private static final int PARTS = 20;
@@ -37,7 +38,7 @@ final class RefusalWindows {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<RefusalCount, Window> eldest) {
-          return size() > windowsMax;
+          return !HeapShare.REFUSAL_COUNTERS.admits(size() <= windowsMax);
         }
       };
 
@@ -76,10 +77,11 @@ final class RefusalWindows {
   record Reached(RefusalCount count) {}
 
   /**
-   * @param heapBytes size of the heap, of which the counts use at most 1/32
+   * @param heapBytes size of the heap
    */
   RefusalWindows(long heapBytes) {
-    this.windowsMax = Math.clamp(heapBytes / HEAP_PER_WINDOW, 1, 20_000);
+    this.windowsMax = (int) (HeapShare.REFUSAL_COUNTERS.limit(heapBytes) / WINDOW_BYTES);
+    HeapShare.REFUSAL_COUNTERS.observe(windows, all -> all.size() * WINDOW_BYTES);
   }
 
   /**

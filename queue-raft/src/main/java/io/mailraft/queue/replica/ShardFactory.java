@@ -2,6 +2,7 @@ package io.mailraft.queue.replica;
 
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.shard.ExpirySettings;
@@ -9,8 +10,10 @@ import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardSettings;
 import io.mailraft.queue.shard.UnreadEvents;
 import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -65,6 +68,14 @@ public record ShardFactory(
     return ofIdleNode(settings, clock, new ControlStateMachine());
   }
 
+  /** All replicas keep the domains that the leader admits, also those on smaller machines. */
+  static long smallestHeap(Collection<NodeRecord> nodes) {
+    return nodes.stream()
+        .mapToLong(node -> node.addresses().getHeapBytes())
+        .filter(bytes -> bytes > 0)
+        .reduce(HeapShare.heapBytes(), Math::min);
+  }
+
   public Shard create(int shard) {
     return new Shard(
         shard,
@@ -76,7 +87,9 @@ public record ShardFactory(
             () -> settings.queue().timeline().maxBytes() / number.getAsInt(),
             () -> document.get().map(found -> new ExpirySettings(found, settings.receivers())),
             () -> unread.apply(shard),
-            () -> Runtime.getRuntime().maxMemory() / 6 / number.getAsInt(),
+            () ->
+                HeapShare.QUEUED_DOMAINS.limit(smallestHeap(control.current().nodes().values()))
+                    / number.getAsInt(),
             unreachedZones,
             weights,
             number),

@@ -8,6 +8,7 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -47,6 +48,7 @@ final class LaneMemory {
   LaneMemory(Counters counters, LongSupplier bytesMax) {
     this.counters = counters;
     this.bytesMax = bytesMax;
+    HeapShare.QUEUED_DOMAINS.observe(counters, Counters::bytes);
   }
 
   static long bytes(Lane lane) {
@@ -107,6 +109,7 @@ final class LaneMemory {
     try {
       long before = proposed.getAndAdd(needed);
       if (counters.bytes() >= bytesMax.getAsLong()) {
+        HeapShare.QUEUED_DOMAINS.countRefusal();
         return CompletableFuture.failedFuture(
             new TooManyDomainsException(
                 "queued mail has too many recipient domains: "
@@ -117,11 +120,13 @@ final class LaneMemory {
           MessageOwner.of(record.getStoreMessage().getEnvelope()).map(counters::bytes).orElse(0L);
       if (ofAccount > bytesMax.getAsLong() / SMALL_ACCOUNTS
           && ofAccount / ACCOUNT_FACTOR >= dueBytesMax(bytesMax.getAsLong()) - counters.bytes()) {
+        HeapShare.QUEUED_DOMAINS.countRefusal();
         return CompletableFuture.failedFuture(
             new TooManyDomainsException(
                 "queued mail has too many recipient domains of this account; wait or cancel mail"));
       }
       if (before + counters.bytes() >= bytesMax.getAsLong()) {
+        HeapShare.QUEUED_DOMAINS.countRefusal();
         return CompletableFuture.failedFuture(
             new BusyException("proposals in progress may need all memory for recipient domains"));
       }

@@ -11,6 +11,7 @@ import io.mailraft.queue.replica.DiskSpaceMonitor;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardAvailability;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -31,7 +32,7 @@ public final class UploadFactory {
   private final CompletableFuture<MessageIdGenerator> ids;
   private final InstantSource clock;
   private final Duration timeout;
-  private final UploadMemory memory = new UploadMemory(Runtime.getRuntime().maxMemory() / 8);
+  private final UploadMemory memory = new UploadMemory(HeapShare.UPLOADS.limit());
   private final AtomicInteger turn = new AtomicInteger();
 
   /** Number of shards with which this node has fenced the keys of a shard, by its number. */

@@ -1,5 +1,6 @@
 package io.mailraft.queue.submit;
 
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -28,15 +29,25 @@ final class UploadMemory {
 
   /** Waits for one piece. Returns false after a timeout. The caller must not hold other pieces. */
   boolean awaitPiece(Duration timeout) throws InterruptedException {
-    return pieces.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    boolean acquired = pieces.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    HeapShare.UPLOADS.add(acquired ? PIECE_BYTES : 0);
+    return HeapShare.UPLOADS.admits(acquired);
   }
 
   /** Allocates more pieces without waiting. Returns false if too few are free. */
   synchronized boolean tryAllocate(int count) {
-    return pieces.availablePermits() - count >= keptForFirstPieces && pieces.tryAcquire(count);
+    if (pieces.availablePermits() - count >= keptForFirstPieces && pieces.tryAcquire(count)) {
+      if (HeapShare.UPLOADS.tryReserveExtra((long) count * PIECE_BYTES)) {
+        return true;
+      }
+      pieces.release(count);
+    }
+    HeapShare.UPLOADS.countRefusal();
+    return false;
   }
 
   void release(int count) {
+    HeapShare.UPLOADS.release((long) count * PIECE_BYTES);
     pieces.release(count);
   }
 }

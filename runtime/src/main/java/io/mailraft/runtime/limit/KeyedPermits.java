@@ -1,5 +1,6 @@
 package io.mailraft.runtime.limit;
 
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,6 +14,8 @@ public final class KeyedPermits {
   private static final int FEW = 8;
 
   private final int max;
+  private final Optional<HeapShare> share;
+  private final long bytesEach;
   private final Map<String, SequencedSet<Permit>> byKey = new HashMap<>();
 
   /** Includes displaced permits until they are released. */
@@ -32,6 +35,7 @@ public final class KeyedPermits {
     public void release() {
       synchronized (KeyedPermits.this) {
         used--;
+        share.ifPresent(heap -> heap.release(bytesEach));
         forget(this);
       }
     }
@@ -40,6 +44,15 @@ public final class KeyedPermits {
   /** Creates the given number of permits for all keys together. */
   public KeyedPermits(int max) {
     this.max = max;
+    this.share = Optional.empty();
+    this.bytesEach = 0;
+  }
+
+  /** Creates permits of which each reserves memory in a share of clients. */
+  public KeyedPermits(int max, HeapShare share, long bytesEach) {
+    this.max = max;
+    this.share = Optional.of(share);
+    this.bytesEach = bytesEach;
   }
 
   /** Acquires a permit. A key gets as many as are left free, so a few keys cannot use all. */
@@ -70,7 +83,8 @@ public final class KeyedPermits {
   }
 
   private boolean admits(String key, int keyMax) {
-    return used < max && held(key) < keyMax;
+    boolean fits = used < max && held(key) < keyMax;
+    return share.map(heap -> heap.admits(fits && heap.tryReserve(bytesEach))).orElse(fits);
   }
 
   private int fairMax() {
@@ -97,6 +111,7 @@ public final class KeyedPermits {
             .max(Comparator.comparingInt(SequencedSet::size))
             .filter(permits -> permits.size() > own + 1)
             .map(SequencedSet::getFirst);
+    oldest.flatMap(_ -> share).ifPresent(heap -> heap.add(bytesEach));
     oldest.ifPresent(this::forget);
     oldest.ifPresent(permit -> permit.displace.run());
     return oldest.isPresent();

@@ -2,6 +2,7 @@ package io.mailraft.runtime.memory;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Memory budget for all messages and requests that are being received. One client can use at most
@@ -14,29 +15,26 @@ public final class HeapBudget {
   /** Unit of reservations, in bytes. */
   static final int PIECE_BYTES = 16 << 10;
 
-  private static final int HEAP_DIVISOR = 8;
-  private static final int REPORTS_HEAP_DIVISOR = 32;
-
   private final int piecesPerClientMax;
   private final Map<String, Integer> piecesByClient = new HashMap<>();
+  private final Optional<HeapShare> share;
   private int freePieces;
 
-  /**
-   * @param bytes size of the budget
-   */
+  /** Creates the budget of a share of clients. */
+  public HeapBudget(HeapShare share) {
+    this(share.limit(), Optional.of(share));
+  }
+
+  /** Creates a budget for memory that is counted elsewhere, or that clients cannot take. */
   public HeapBudget(long bytes) {
+    this(bytes, Optional.empty());
+  }
+
+  /** Creates a budget that counts in a share of clients, if there is one. */
+  public HeapBudget(long bytes, Optional<HeapShare> share) {
+    this.share = share;
     this.freePieces = (int) Math.min(Integer.MAX_VALUE, bytes / PIECE_BYTES);
     this.piecesPerClientMax = Math.ceilDiv(freePieces, 2);
-  }
-
-  /** Returns a budget of one eighth of the maximum heap size. */
-  public static HeapBudget ofHeap() {
-    return new HeapBudget(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
-  }
-
-  /** Returns a separate budget for the listener for reports, which everybody can use up. */
-  public static HeapBudget forReports() {
-    return new HeapBudget(Runtime.getRuntime().maxMemory() / REPORTS_HEAP_DIVISOR);
   }
 
   /**
@@ -65,7 +63,9 @@ public final class HeapBudget {
     int before = piecesByClient.getOrDefault(client, 0);
     int keptFree = spare ? piecesPerClientMax : 0;
     int clientMax = spare ? piecesPerClientMax / 2 : piecesPerClientMax;
-    if (count > freePieces - keptFree || before + count > clientMax) {
+    boolean fits = count <= freePieces - keptFree && before + count <= clientMax;
+    long bytes = (long) count * PIECE_BYTES;
+    if (!share.map(heap -> heap.admits(fits && heap.tryReserveExtra(bytes))).orElse(fits)) {
       return false;
     }
     freePieces -= count;
@@ -74,6 +74,7 @@ public final class HeapBudget {
   }
 
   synchronized void giveBack(String client, int count) {
+    share.ifPresent(heap -> heap.release((long) count * PIECE_BYTES));
     freePieces += count;
     piecesByClient.computeIfPresent(client, (_, held) -> held == count ? null : held - count);
   }

@@ -1,16 +1,13 @@
 package io.mailraft.delivery.schedule.claim;
 
 import io.mailraft.delivery.route.Route;
+import io.mailraft.runtime.memory.HeapShare;
 
 /**
  * Memory for the limited domains of all zones. Their claims are outside the zones' windows, and
  * each leader of a shard gets all of them in one frame. Thread-safe.
  */
 public final class LimitedDomainMemory {
-  /** Maximum on any heap. It keeps the list of limits and claims below the size of a frame. */
-  private static final long BYTES_MAX = 64L << 20;
-
-  private static final int HEAP_DIVISOR = 8;
 
   /** Estimate for a claim with its envelope, a site, and the limit in each shard. */
   private static final int DOMAIN_BYTES = 4096;
@@ -18,8 +15,9 @@ public final class LimitedDomainMemory {
   /** Number of copies of the domain's name and of the names of its hosts. */
   private static final int COPIES = 4;
 
-  private final long bytesMax =
-      Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+  /** The maximum of the share keeps the list of limits and claims below the size of a frame. */
+  private final long bytesMax = HeapShare.LIMITED_DOMAINS.limit();
+
   private long bytes;
 
   /**
@@ -31,9 +29,11 @@ public final class LimitedDomainMemory {
     int hostChars = domain.route.map(Route.ToSite::key).map(String::length).orElse(0);
     int needed = DOMAIN_BYTES + COPIES * (domain.domain().length() + hostChars);
     if (bytes + needed > (large ? bytesMax / 2 : bytesMax)) {
+      HeapShare.LIMITED_DOMAINS.countRefusal();
       return false;
     }
     bytes += needed;
+    HeapShare.LIMITED_DOMAINS.add(needed);
     domain.reservedBytes = needed;
     return true;
   }
@@ -41,6 +41,7 @@ public final class LimitedDomainMemory {
   /** Releases the memory of a domain. */
   public synchronized void release(DomainClaims domain) {
     bytes -= domain.reservedBytes;
+    HeapShare.LIMITED_DOMAINS.release(domain.reservedBytes);
     domain.reservedBytes = 0;
   }
 }

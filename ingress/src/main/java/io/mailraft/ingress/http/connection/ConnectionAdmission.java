@@ -4,6 +4,7 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.limit.LogThrottle;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.ClientNetwork;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -22,15 +23,18 @@ import org.slf4j.LoggerFactory;
 public final class ConnectionAdmission {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionAdmission.class);
 
-  /** Heap for a connection: a client can send this much before it is authenticated. */
-  private static final long BYTES_PER_CONNECTION = 256 << 10;
+  /** Estimate. Most of what a client sends is in buffers outside of the heap. */
+  private static final long BYTES_PER_CONNECTION = 32 << 10;
 
   private final HttpConfig config;
   private final KeyedPermits connections;
   private final LogThrottle warnings = new LogThrottle(Duration.ofSeconds(10));
 
-  public ConnectionAdmission(HttpConfig config) {
-    this(config, Math.clamp(Runtime.getRuntime().maxMemory() / BYTES_PER_CONNECTION, 64, 4096));
+  /** Admits as many connections as fit into a share. */
+  public ConnectionAdmission(HttpConfig config, HeapShare share) {
+    this.config = config;
+    this.connections =
+        new KeyedPermits(share.capacity(BYTES_PER_CONNECTION), share, BYTES_PER_CONNECTION);
   }
 
   /**

@@ -11,6 +11,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.ingress.http.server.RequestEnd;
 import io.mailraft.runtime.limit.KeyedPermits;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.ClientNetwork;
 import io.netty.channel.Channel;
 import java.util.Optional;
@@ -20,7 +21,7 @@ import java.util.Optional;
  * and read nothing could fill the heap with responses.
  */
 public final class OpenResponseLimit implements DecoratingHttpServiceFunction {
-  private static final long BYTES_PER_RESPONSE = 128 << 10;
+  private static final long BYTES_PER_RESPONSE = 8 << 10;
 
   /** Limit of concurrent requests of one HTTP/2 connection. */
   public static final int STREAMS_PER_CONNECTION = 100;
@@ -34,14 +35,14 @@ public final class OpenResponseLimit implements DecoratingHttpServiceFunction {
 
   /** Creates a limit that fits the heap. */
   public OpenResponseLimit() {
-    this(Math.clamp(Runtime.getRuntime().maxMemory() / BYTES_PER_RESPONSE, 128, 8192));
+    this(HeapShare.HTTP_RESPONSES.capacity(BYTES_PER_RESPONSE));
   }
 
   /**
    * @param max limit for all clients together
    */
   OpenResponseLimit(int max) {
-    this.responses = new KeyedPermits(max);
+    this.responses = new KeyedPermits(max, HeapShare.HTTP_RESPONSES, BYTES_PER_RESPONSE);
     this.refusals = new KeyedPermits(Math.max(REFUSALS_MIN, max / 4));
   }
 

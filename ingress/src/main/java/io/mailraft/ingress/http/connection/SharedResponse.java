@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.ingress.http.server.RequestEnd;
 import io.mailraft.ingress.http.server.SharedBody;
+import io.mailraft.runtime.memory.HeapShare;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -27,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * clients of the oldest one are disconnected (I13).
  */
 public final class SharedResponse implements HttpService {
-  private static final int HEAP_DIVISOR = 32;
 
   private final long unreadBytesMax;
   private final Supplier<String> content;
@@ -44,7 +44,7 @@ public final class SharedResponse implements HttpService {
    * @param content computes the response; may block
    */
   public SharedResponse(Supplier<String> content, MediaType type) {
-    this(content, type, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+    this(content, type, HeapShare.UNREAD_METRICS.limit());
   }
 
   SharedResponse(Supplier<String> content, MediaType type, long unreadBytesMax) {
@@ -70,11 +70,14 @@ public final class SharedResponse implements HttpService {
   private synchronized void addReader(ServiceRequestContext context, SharedBody data) {
     if (!readers.containsKey(data)) {
       unreadBytes += data.length();
+      HeapShare.UNREAD_METRICS.add(data.length());
     }
     readers.computeIfAbsent(data, _ -> new HashSet<>()).add(context);
     while (unreadBytes > unreadBytesMax && readers.size() > 2) {
       var oldest = readers.pollFirstEntry();
       unreadBytes -= oldest.getKey().length();
+      HeapShare.UNREAD_METRICS.release(oldest.getKey().length());
+      HeapShare.UNREAD_METRICS.countRefusal();
       oldest.getValue().forEach(Disconnect::soon);
     }
   }
@@ -84,6 +87,7 @@ public final class SharedResponse implements HttpService {
     if (requests != null && requests.remove(context) && requests.isEmpty()) {
       readers.remove(data);
       unreadBytes -= data.length();
+      HeapShare.UNREAD_METRICS.release(data.length());
     }
   }
 

@@ -14,7 +14,6 @@ import io.mailraft.queue.model.QueueException;
 
 /** Calls of Resend's API: at the root, as its libraries expect, and below {@code /resend}. */
 public final class ResendApi {
-  private static final int BATCH_HEAP_DIVISOR = 8;
 
   private final SubmissionEndpoints shared;
   private final EmailEndpoints emails;
@@ -27,13 +26,7 @@ public final class ResendApi {
         new MessageSubmitter(
             context, shared.spools(), (reader, _) -> new ResendFields(reader, context.clock()));
     this.emails = new EmailEndpoints(context, submitter, shared.access(), shared.spools());
-    this.batch =
-        new BatchEndpoint(
-            context,
-            shared.spools(),
-            submitter,
-            new ResendBatch(),
-            Runtime.getRuntime().maxMemory() / BATCH_HEAP_DIVISOR);
+    this.batch = new BatchEndpoint(context, shared.spools(), submitter, new ResendBatch());
   }
 
   /** Registers the calls with a server. */

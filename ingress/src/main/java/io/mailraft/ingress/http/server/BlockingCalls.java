@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,6 +17,9 @@ import java.util.concurrent.Executors;
 
 /** Adapter that runs requests on virtual threads and converts exceptions to error responses. */
 public final class BlockingCalls implements AutoCloseable {
+  /** Estimate for a waiting request, in addition to its reservations. */
+  public static final long REQUEST_BYTES = 32 << 10;
+
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
   private final KeyedPermits uploads;
@@ -47,8 +51,8 @@ public final class BlockingCalls implements AutoCloseable {
   public BlockingCalls(
       int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
     this.heap = heap;
-    this.uploads = new KeyedPermits(concurrentMax);
-    this.reads = new KeyedPermits(concurrentMax);
+    this.uploads = new KeyedPermits(concurrentMax, HeapShare.HTTP_REQUESTS, REQUEST_BYTES);
+    this.reads = new KeyedPermits(concurrentMax, HeapShare.HTTP_REQUESTS, REQUEST_BYTES);
     this.stallTimeout = stallTimeout;
     this.bodyTimeout = bodyTimeout;
   }

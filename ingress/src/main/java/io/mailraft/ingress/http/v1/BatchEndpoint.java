@@ -19,6 +19,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.ComputePool;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,6 +58,10 @@ public final class BatchEndpoint implements BlockingCalls.Call {
   private static final Duration STAGING_RETRY = Duration.ofMillis(100);
   private static final int STAGING_TRIES_MAX = 200;
 
+  /** Memory of the batches of all APIs. */
+  private static final BatchMemoryLimiter MEMORY =
+      new BatchMemoryLimiter(HeapShare.BATCH_TEMPLATES.limit() + HeapShare.BATCH_MESSAGES.limit());
+
   private static final int STRING_CHARS_MAX = 1 << 20;
   private static final HeapBudget UNLIMITED = new HeapBudget(Long.MAX_VALUE);
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -65,14 +70,13 @@ public final class BatchEndpoint implements BlockingCalls.Call {
   private final Spool spools;
   private final MessageSubmitter submitter;
   private final Format format;
-  private final BatchMemoryLimiter memoryLimit;
 
   /**
    * Limit of the messages that wait for the rest of their batch. Each holds a piece of the memory
    * for uploads, so they get only a quarter of it.
    */
   private final HeapBudget stagingLimit =
-      new HeapBudget(Math.max(STAGING_BYTES_MIN, Runtime.getRuntime().maxMemory() / 32));
+      new HeapBudget(Math.max(STAGING_BYTES_MIN, HeapShare.UPLOADS.limit() / 4));
 
   /** Format of the responses. */
   public interface Format {
@@ -105,20 +109,12 @@ public final class BatchEndpoint implements BlockingCalls.Call {
         }
       };
 
-  /**
-   * @param memoryLimitBytes memory limit of all batches of this endpoint together
-   */
   public BatchEndpoint(
-      HttpSubmissionContext context,
-      Spool spools,
-      MessageSubmitter submitter,
-      Format format,
-      long memoryLimitBytes) {
+      HttpSubmissionContext context, Spool spools, MessageSubmitter submitter, Format format) {
     this.context = context;
     this.spools = spools;
     this.submitter = submitter;
     this.format = format;
-    this.memoryLimit = new BatchMemoryLimiter(memoryLimitBytes);
   }
 
   /** Data that all messages of a batch share. */
@@ -147,7 +143,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
       BatchResponse results = format.response(resultSpool, parts.messages().size());
       int templateBytes = parts.template().map(BatchReader.Range::length).orElse(0);
       Optional<HeapReservation> memory =
-          memoryLimit.tryAcquireTemplate(exchange.clientName(), templateBytes);
+          MEMORY.tryAcquireTemplate(exchange.clientName(), templateBytes);
       if (memory.isEmpty()) {
         throw busy();
       }
@@ -315,14 +311,14 @@ public final class BatchEndpoint implements BlockingCalls.Call {
         BatchReader.Item item = items.get(index);
         int bytes = item.range().length() + batch.templateBytes();
         // Before the thread starts, because a waiting thread for each message would fill the heap.
-        memoryLimit.acquireMessage(bytes);
+        MEMORY.acquireMessage(bytes);
         running.add(
             threads.submit(
                 () -> {
                   try {
                     step.run(index);
                   } finally {
-                    memoryLimit.releaseMessage(bytes);
+                    MEMORY.releaseMessage(bytes);
                   }
                   return index;
                 }));

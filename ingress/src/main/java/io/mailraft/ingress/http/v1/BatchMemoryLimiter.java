@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.v1;
 
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.runtime.memory.HeapShare;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 
@@ -37,13 +38,17 @@ final class BatchMemoryLimiter {
 
   private final int messagePermits;
 
+  /** Messages that count in the memory of all clients. Guarded by this. */
+  private int running;
+
   /**
    * @param bytes memory limit of all batches together
    */
   BatchMemoryLimiter(long bytes) {
     int half =
         (int) (Math.clamp(bytes / 2, messageBytes(Integer.MAX_VALUE), 1L << 40) / PERMIT_BYTES);
-    this.templates = new HeapBudget((long) half * PERMIT_BYTES);
+    this.templates =
+        new HeapBudget((long) half * PERMIT_BYTES, Optional.of(HeapShare.BATCH_TEMPLATES));
     this.messages = new Semaphore(half, true);
     this.messagePermits = half;
   }
@@ -85,10 +90,30 @@ final class BatchMemoryLimiter {
    * @param length length of the text of the message and its template, in bytes
    */
   void acquireMessage(int length) throws InterruptedException {
+    HeapShare.BATCH_MESSAGES.admits(messages.availablePermits() >= messagePermits(length));
     messages.acquire(messagePermits(length));
+    try {
+      reserve(messageBytes(length));
+    } catch (InterruptedException e) {
+      messages.release(messagePermits(length));
+      throw e;
+    }
   }
 
-  void releaseMessage(int length) {
+  /** One message always passes, because batches keep their templates while they wait. */
+  private synchronized void reserve(long bytes) throws InterruptedException {
+    while (running > 0 && !HeapShare.BATCH_MESSAGES.tryReserveExtra(bytes)) {
+      wait();
+    }
+    if (running++ == 0) {
+      HeapShare.BATCH_MESSAGES.add(bytes);
+    }
+  }
+
+  synchronized void releaseMessage(int length) {
+    HeapShare.BATCH_MESSAGES.release(messageBytes(length));
+    running--;
+    notifyAll();
     messages.release(messagePermits(length));
   }
 }

@@ -27,13 +27,7 @@ public final class V1Api {
     MessageSubmitter submitter =
         MessageSubmitter.v1(shared.context(), shared.spools(), () -> router.get().zones());
     this.messages = new MessagesEndpoint(shared.context(), submitter);
-    this.batch =
-        new BatchEndpoint(
-            shared.context(),
-            shared.spools(),
-            submitter,
-            BatchEndpoint.V1,
-            Runtime.getRuntime().maxMemory() / 4);
+    this.batch = new BatchEndpoint(shared.context(), shared.spools(), submitter, BatchEndpoint.V1);
     this.suppressions = new SuppressionEndpoints(shared.context(), shared.spools(), suppressions);
     this.operations =
         new MessageOperationEndpoints(shared.context(), shared.spools(), shared.access());

@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.Server;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,7 +48,8 @@ class BlockingCallsTest {
 
   @BeforeEach
   void start() {
-    BlockingCalls calls = new BlockingCalls(CONCURRENT_MAX, TIMEOUT, TIMEOUT, HeapBudget.ofHeap());
+    BlockingCalls calls =
+        new BlockingCalls(CONCURRENT_MAX, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
     Server server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))

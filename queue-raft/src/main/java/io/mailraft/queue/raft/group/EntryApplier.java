@@ -14,10 +14,11 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.Store;
+import io.mailraft.runtime.memory.HeapPermits;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /** Writer of log entries to the database of a replica, with a state machine. For one thread. */
@@ -25,10 +26,10 @@ public final class EntryApplier {
   /** Number of recipients from which an entry is large. Each needs up to 4 KiB for its rows. */
   private static final int LARGE_RECIPIENTS = 1_000;
 
-  /** Number of large entries that all groups apply at a time: one for each 256 MiB of heap. */
-  static final int LARGE_ENTRIES_MAX = Math.clamp(Runtime.getRuntime().maxMemory() >> 28, 1, 16);
+  static final int LARGE_ENTRY_BYTES = 32 << 20;
 
-  private static final Semaphore LARGE_ENTRIES = new Semaphore(LARGE_ENTRIES_MAX, true);
+  private static final HeapPermits LARGE_ENTRIES =
+      new HeapPermits(HeapShare.LARGE_ENTRIES, LARGE_ENTRY_BYTES);
 
   private final GroupSpec spec;
   private final int supportedLevel;
@@ -117,7 +118,7 @@ public final class EntryApplier {
     if (recipients < LARGE_RECIPIENTS) {
       return write(logged, entry, at, store);
     }
-    LARGE_ENTRIES.acquireUninterruptibly();
+    LARGE_ENTRIES.acquire();
     try {
       return write(logged, entry, at, store);
     } finally {

@@ -7,6 +7,7 @@ import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.group.ProposedEntry.Proposal;
 import io.mailraft.queue.raft.ratis.RatisProperties;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -57,8 +58,7 @@ final class Proposer implements AutoCloseable {
   /** Longest time that outcomes wait for an entry to join. */
   private static final Duration OUTCOME_WAIT_MAX = Duration.ofMillis(5);
 
-  private static final long PENDING_BYTES_MAX =
-      Math.clamp(Runtime.getRuntime().maxMemory() / 8, 16L << 20, 64L << 20);
+  private static final long PENDING_BYTES_MAX = HeapShare.PROPOSALS.limit();
 
   /** Access of the proposer to its Raft group. */
   interface Raft {
@@ -98,6 +98,7 @@ final class Proposer implements AutoCloseable {
   }
 
   void start() {
+    HeapShare.PROPOSALS.observe(this, proposer -> proposer.bytes);
     thread.start();
   }
 
@@ -129,7 +130,7 @@ final class Proposer implements AutoCloseable {
       if (endReason != null) {
         return CompletableFuture.failedFuture(endReason);
       }
-      if (bytes + size > PENDING_BYTES_MAX) {
+      if (!HeapShare.PROPOSALS.admits(bytes + size <= PENDING_BYTES_MAX)) {
         return CompletableFuture.failedFuture(
             new BusyException(
                 "group "

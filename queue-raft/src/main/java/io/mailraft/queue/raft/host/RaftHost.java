@@ -39,6 +39,7 @@ import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -122,7 +123,8 @@ public final class RaftHost implements AutoCloseable {
   private final List<Consumer<Throwable>> listeners = new ArrayList<>();
   private final RaftMaintenance maintenance;
   private final Semaphore memberChanges = new Semaphore(0);
-  private final UnappliedBacklog.Room room = UnappliedBacklog.Room.ofHeap();
+  private final UnappliedBacklog.Room room =
+      new UnappliedBacklog.Room(HeapShare.UNAPPLIED_ENTRIES.limit());
 
   /** Groups by name, in the order in which they were added. Replaced when a group is added. */
   private volatile Map<String, GroupReplica> replicas = Map.of();
@@ -705,7 +707,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private void open(RaftServer to, GroupReplica replica, MemberList list) throws IOException {
-    RatisProperties.setSegments(properties, Runtime.getRuntime().maxMemory(), replicas.size());
+    RatisProperties.setSegments(properties, replicas.size());
     List<RaftPeer> peers = PeerConnections.peers(list.firstMembers(replica.name()));
     RaftClientReply reply =
         to.groupManagement(

@@ -1,6 +1,7 @@
 package io.mailraft.queue.raft.ratis;
 
 import io.mailraft.queue.raft.RaftHostSettings;
+import io.mailraft.runtime.memory.HeapShare;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,9 +66,6 @@ public final class RatisProperties {
   private static final int SEGMENT_BYTES_MAX = 8 << 20;
 
   private static final int SEGMENT_BYTES_MIN = 256 << 10;
-
-  /** The segments that all groups keep in memory share the heap divided by this number. */
-  private static final int SEGMENTS_HEAP_DIVISOR = 8;
 
   /**
    * Bytes by which the log file grows in advance. They are filled with zeros, so that a commit need
@@ -186,11 +184,11 @@ public final class RatisProperties {
    * @param groups number of groups of this node; one of them is the control group, which needs
    *     little
    */
-  public static void setSegments(RaftProperties properties, long heapBytes, int groups) {
+  public static void setSegments(RaftProperties properties, int groups) {
     long segments = (CACHED_SEGMENTS_MAX + 1L) * Math.max(1, groups - 1);
     long bytes =
-        Math.clamp(
-            heapBytes / SEGMENTS_HEAP_DIVISOR / segments, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
+        Math.clamp(HeapShare.LOG_SEGMENTS.limit() / segments, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
+    HeapShare.LOG_SEGMENTS.observe(properties, _ -> segments * bytes);
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(bytes));
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         properties, SizeInBytes.valueOf(CACHED_SEGMENTS_MAX * bytes));

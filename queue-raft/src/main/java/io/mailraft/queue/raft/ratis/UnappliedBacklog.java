@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.ratis;
 
 import io.mailraft.queue.raft.AppliedIndex;
 import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,22 +42,15 @@ public final class UnappliedBacklog {
 
   /** Limit on the unapplied bytes of all groups of a node. */
   public static final class Room {
-    /** Minimum limit: more than the largest entry. */
-    private static final long BYTES_MIN = 2L * RatisProperties.APPEND_BYTES_MAX;
-
-    private static final int HEAP_DIVISOR = 8;
 
     private final long bytesMax;
     private final List<UnappliedBacklog> backlogs = new ArrayList<>();
     private long bytes;
 
-    Room(long bytesMax) {
+    /** Creates a limit, which must be larger than the largest entry. */
+    public Room(long bytesMax) {
       this.bytesMax = bytesMax;
-    }
-
-    /** Creates a limit of an eighth of the heap, or 16 MiB if that is more. */
-    public static Room ofHeap() {
-      return new Room(Math.max(BYTES_MIN, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR));
+      HeapShare.UNAPPLIED_ENTRIES.observe(this, room -> room.bytes);
     }
 
     private synchronized void add(UnappliedBacklog backlog) {
@@ -68,7 +62,7 @@ public final class UnappliedBacklog {
       if (bytes + moreBytes > bytesMax) {
         backlogs.forEach(UnappliedBacklog::removeApplied);
       }
-      return bytes + moreBytes <= bytesMax;
+      return HeapShare.UNAPPLIED_ENTRIES.admits(bytes + moreBytes <= bytesMax);
     }
   }
 

@@ -14,6 +14,7 @@ import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.MemoryStore;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.Table;
+import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.testkit.cluster.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /** Entries that the groups of a node apply at the same time. */
 class EntryApplierTest {
+  private static final int LARGE_ENTRIES_MAX =
+      HeapShare.LARGE_ENTRIES.capacity(EntryApplier.LARGE_ENTRY_BYTES);
   private final AtomicInteger started = new AtomicInteger();
   private final CompletableFuture<Boolean> proceed = new CompletableFuture<>();
 
@@ -81,7 +84,7 @@ class EntryApplierTest {
   void i13_entries_with_many_recipients_take_turns_and_small_ones_do_not_wait() throws Exception {
     List<Thread> threads = new ArrayList<>();
     try {
-      for (int i = 0; i < EntryApplier.LARGE_ENTRIES_MAX + 2; i++) {
+      for (int i = 0; i < LARGE_ENTRIES_MAX + 2; i++) {
         threads.add(apply(10_000));
       }
       threads.add(apply(1));
@@ -89,11 +92,11 @@ class EntryApplierTest {
           Duration.ofSeconds(30),
           "all threads wait",
           () ->
-              started.get() > EntryApplier.LARGE_ENTRIES_MAX
+              started.get() > LARGE_ENTRIES_MAX
                   && threads.stream()
                       .allMatch(thread -> thread.getState() == Thread.State.WAITING));
 
-      assertThat(started).hasValue(EntryApplier.LARGE_ENTRIES_MAX + 1);
+      assertThat(started).hasValue(LARGE_ENTRIES_MAX + 1);
     } finally {
       proceed.complete(true);
     }

@@ -15,6 +15,7 @@ import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.runtime.memory.HeapShare;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -63,7 +64,8 @@ class EventStreamEndpointTest {
     QueueAccess access = new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false);
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
-    try (BlockingCalls calls = new BlockingCalls(4, TIMEOUT, TIMEOUT, HeapBudget.ofHeap());
+    try (BlockingCalls calls =
+            new BlockingCalls(4, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
         Server server =
             Server.builder()
                 .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
