@@ -23,7 +23,7 @@ import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.queue.store.StoreException;
@@ -55,7 +55,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   private static final Duration STALL_MAX = Duration.ofMinutes(5);
 
   private final MailraftConfig config;
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final SecretsKey key;
   private final InstantSource clock;
   private final String version;
@@ -65,7 +65,11 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
    * @param version version of this node
    */
   public BackupService(
-      MailraftConfig config, Queue queue, SecretsKey key, InstantSource clock, String version) {
+      MailraftConfig config,
+      QueueAdministration queue,
+      SecretsKey key,
+      InstantSource clock,
+      String version) {
     this.config = config;
     this.queue = queue;
     this.key = key;

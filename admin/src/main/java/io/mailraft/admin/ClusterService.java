@@ -26,7 +26,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.dns.DnssecStatus;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
@@ -54,7 +54,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Supplier<List<String>> notices;
   private final ClusterNotices clusterNotices;
   private final String version;
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final Supplier<Router> router;
   private final Supplier<DnssecStatus> dnssec;
   private final Supplier<Stream<Account>> accounts;
@@ -73,7 +73,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
       Supplier<List<String>> notices,
       ClusterNotices clusterNotices,
       String version,
-      Queue queue,
+      QueueAdministration queue,
       Supplier<Router> router,
       Supplier<DnssecStatus> dnssec,
       Supplier<Stream<Account>> accounts) {

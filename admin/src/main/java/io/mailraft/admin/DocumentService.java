@@ -19,7 +19,7 @@ import io.mailraft.api.admin.EffectiveSettingsResponse;
 import io.mailraft.api.admin.GetDocumentRequest;
 import io.mailraft.api.admin.GetDocumentResponse;
 import io.mailraft.config.problem.Setting;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.security.secrets.SecretStore;
 import java.util.List;
 import java.util.function.Supplier;
@@ -37,7 +37,10 @@ final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
    * @param secrets secrets that the cluster document can refer to
    */
   DocumentService(
-      Queue queue, Supplier<List<Setting>> settings, RouteLookup routes, SecretStore secrets) {
+      QueueAdministration queue,
+      Supplier<List<Setting>> settings,
+      RouteLookup routes,
+      SecretStore secrets) {
     this.documents =
         new DocumentRpcs(
             queue.documents(),

@@ -6,7 +6,7 @@ import io.mailraft.api.link.ClaimsQuestion;
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.GroupState;
@@ -19,10 +19,10 @@ import java.util.TreeMap;
 
 /** Progress of the draining nodes, for the status. */
 final class DrainProgress {
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final NodeQuestions nodes;
 
-  DrainProgress(Queue queue) {
+  DrainProgress(QueueAdministration queue) {
     this.queue = queue;
     this.nodes = new NodeQuestions(queue);
   }

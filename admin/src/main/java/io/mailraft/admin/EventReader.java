@@ -18,7 +18,7 @@ import io.mailraft.config.hook.EventTypes;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.feedback.webhook.EventSelector;
 import io.mailraft.ingress.http.v1.events.EventJson;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.EventPage;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageEvent;
@@ -44,11 +44,11 @@ final class EventReader {
   private static final Duration WAIT = Duration.ofSeconds(1);
   private static final Duration MESSAGE_INTERVAL = Duration.ofMillis(200);
 
-  private final Queue queue;
+  private final QueueMessages queue;
   private final EventJson json;
   private final Semaphore streams = new Semaphore(STREAMS_MAX);
 
-  EventReader(Queue queue) {
+  EventReader(QueueMessages queue) {
     this.queue = queue;
     this.json = new EventJson(queue::cluster);
   }

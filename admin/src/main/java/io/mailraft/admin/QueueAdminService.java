@@ -30,7 +30,7 @@ import io.mailraft.api.admin.WhyResponse;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
@@ -50,13 +50,13 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   private static final int PAGE_DEFAULT = 100;
   private static final int TEXT_CHARS_MAX = 500;
 
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final QueueViews views;
   private final SelectionOperations operations;
   private final InstantSource clock;
 
   /** Creates the service of a node. */
-  public QueueAdminService(Queue queue, InstantSource clock) {
+  public QueueAdminService(QueueAdministration queue, InstantSource clock) {
     this.queue = queue;
     this.views = new QueueViews(queue);
     this.operations = queue.selectionOperations();

@@ -5,7 +5,7 @@ import io.mailraft.api.admin.QueueRow;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.query.WaitEstimates;
@@ -40,7 +40,7 @@ final class QueueViews {
   private final WaitingReasons reasons;
   private final Supplier<WaitEstimates> estimates;
 
-  QueueViews(Queue queue) {
+  QueueViews(QueueAdministration queue) {
     this.browser = queue.browser();
     this.scans = queue.scans();
     this.reasons = new WaitingReasons(queue);

@@ -30,7 +30,7 @@ import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,11 +46,11 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
   private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofMinutes(1);
 
   private final WebhookControl webhooks;
-  private final Queue queue;
+  private final QueueMessages queue;
   private final InstantSource clock;
   private final EventReader events;
 
-  public WebhookService(WebhookControl webhooks, Queue queue, InstantSource clock) {
+  public WebhookService(WebhookControl webhooks, QueueMessages queue, InstantSource clock) {
     this.webhooks = webhooks;
     this.queue = queue;
     this.clock = clock;

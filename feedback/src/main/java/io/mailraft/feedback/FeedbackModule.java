@@ -29,7 +29,7 @@ import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.srs.SrsSenders;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.Reservations;
@@ -70,7 +70,7 @@ public final class FeedbackModule implements AutoCloseable {
     this.context = context;
     this.returnPaths = returnPaths;
     this.forwardedSenders = policy.forwardedSenders();
-    Queue queue = context.queue();
+    QueueFeedback queue = context.queue();
     InstantSource clock = context.clock();
     this.accountWebhooks =
         new AccountWebhooks(

@@ -4,7 +4,7 @@ import com.google.common.collect.Sets;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.ingress.submission.SubmissionRules;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdmission;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.statistics.SenderActions.Restriction;
@@ -23,7 +23,7 @@ import java.util.function.Function;
  * @param onRefused receives each refusal
  */
 public record ClusterSubmissionRules(
-    Queue queue,
+    QueueAdmission queue,
     Function<String, Set<String>> accountFields,
     Consumer<String> onDomain,
     Consumer<QueueException> onRefused)

@@ -18,7 +18,7 @@ import io.mailraft.ingress.http.zonemta.ZoneMtaApi;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.AccessControl;
@@ -45,7 +45,7 @@ public final class HttpApi implements AutoCloseable {
   HttpApi(
       NodeContext node, PolicyModule policy, SubmissionPath path, SuppressionAccess.Audit audit) {
     MailraftConfig config = node.config();
-    Queue queue = node.queue();
+    QueueMessages queue = node.queue();
     AccessControl access = policy.access();
     HeapBudget budget = path.heap();
     HttpSubmissionContext context =

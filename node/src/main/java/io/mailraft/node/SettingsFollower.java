@@ -7,7 +7,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Setting;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.FileWatcher;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 final class SettingsFollower {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsFollower.class);
 
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final FileWatcher watcher;
   private final BiPredicate<String, MailraftConfig> changer;
   private volatile List<Setting> inForce;
@@ -30,7 +30,7 @@ final class SettingsFollower {
    */
   SettingsFollower(
       List<Setting> initial,
-      Queue queue,
+      QueueAdministration queue,
       PeriodicTasks tasks,
       BiPredicate<String, MailraftConfig> changer) {
     this.inForce = initial;

@@ -20,7 +20,7 @@ import io.mailraft.policy.suppression.AutomaticSuppression;
 import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.policy.suppression.SuppressionFilter;
 import io.mailraft.policy.suppression.SuppressionList;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OperationRequest;
@@ -43,7 +43,7 @@ public final class PolicyModule implements AutoCloseable {
       SmtpReply.of(451, "4.3.5", "The suppression list has changed");
 
   private final NodeContext context;
-  private final Queue queue;
+  private final QueueMessages queue;
   private final OutcomeSink outcomes;
   private final Spool spool;
   private final SrsSenders forwardedSenders;

@@ -1,7 +1,5 @@
 package io.mailraft.queue;
 
-import io.mailraft.api.admin.GetStatisticsRequest;
-import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.SampleStatistics;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
@@ -20,8 +18,6 @@ import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.config.zone.NextHopState;
-import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.queue.claim.ClaimReceiver;
 import io.mailraft.queue.claim.ClaimReceivers;
 import io.mailraft.queue.claim.NodeLease;
@@ -30,10 +26,8 @@ import io.mailraft.queue.claim.OutcomeReporter;
 import io.mailraft.queue.claim.QuotaClient;
 import io.mailraft.queue.claim.ThrottleClient;
 import io.mailraft.queue.control.AssignmentFollower;
-import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeAssignment;
-import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.grants.SlotRequestThread;
 import io.mailraft.queue.health.FaultCause;
@@ -57,7 +51,6 @@ import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.QueueBrowser;
 import io.mailraft.queue.query.ReadMeter;
-import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.auth.NodeAdmission;
@@ -72,7 +65,6 @@ import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.replica.MembershipTask;
 import io.mailraft.queue.replica.MessageContent;
-import io.mailraft.queue.replica.NextHopStates;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.NodeRequests;
 import io.mailraft.queue.replica.RecordCompatibility;
@@ -91,7 +83,6 @@ import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.statistics.SenderActions;
 import io.mailraft.queue.statistics.StatisticsCollector;
-import io.mailraft.queue.statistics.StatisticsQuery;
 import io.mailraft.queue.submit.IdHighWaterMark;
 import io.mailraft.queue.submit.MessageIdGenerator;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -113,7 +104,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
@@ -126,11 +116,19 @@ import java.util.function.ToIntFunction;
  * claimed deliveries to the delivery engine, and the engine reports their outcomes with {@link
  * #report}.
  *
+ * <p>Only the wiring of a node uses this class. All other code takes one of its interfaces.
+ *
  * <p>Calls reach the leaders of the Raft groups on any node. A queue is opened, then the parts that
  * use it are created, and then {@link #start} gets their callbacks. The queue is ready when the
  * future of {@link #joined} completes.
  */
-public final class Queue implements MessageSubmission, AutoCloseable {
+public final class Queue
+    implements MessageSubmission,
+        QueueAdmission,
+        QueueClaims,
+        QueueFeedback,
+        QueueAdministration,
+        AutoCloseable {
 
   private static final Duration CLUSTER_EVENT_TIMEOUT = Duration.ofSeconds(8);
   private static final Duration SUSPENSION_CHECK_INTERVAL = Duration.ofSeconds(1);
@@ -347,7 +345,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     }
   }
 
-  /** Returns the settings of the cluster document, as {@link CurrentSettings} does. */
+  @Override
   public Optional<ClusterDocumentSettings> settings() {
     return assignments.settings();
   }
@@ -462,7 +460,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     lease.announce(RecordCompatibility.withLevel(addresses));
   }
 
-  /** Returns a future that completes when this node has joined the cluster and can accept mail. */
+  @Override
   public CompletableFuture<Void> joined() {
     return ids.thenAccept(source -> {});
   }
@@ -484,57 +482,16 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return uploads.open(key);
   }
 
-  /**
-   * Checks that an account may send now. Called before the content is received, so that a client
-   * does not send it in vain.
-   *
-   * @param account the authenticated account; empty if none
-   * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended
-   */
-  public void checkAccount(String account) throws QueueException {
-    if (cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, account).isPresent()) {
-      throw new QueueException(Reason.SUSPENDED, "account " + account + " is suspended");
-    }
-  }
-
-  /**
-   * Charges a message to the quotas of its account and its sender domains. Called immediately
-   * before the commit. The caller returns the charge if the message is certainly not stored, or if
-   * an earlier request stored the message.
-   *
-   * @param account the user in the form of {@link io.mailraft.queue.model.MessageOwner}; empty if
-   *     none, in which case no account quota applies
-   * @param senderDomains domains in the form of {@link io.mailraft.config.value.DomainName}
-   * @param recipients number of deliveries of the message
-   * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended, {@code
-   *     OVER_QUOTA} if a quota is exhausted in the current window; with the reasons of {@link
-   *     #begin} if the control leader does not answer in time
-   */
+  @Override
   public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
       throws QueueException {
     checkAccount(AccountIds.userName(account));
     return quotaClient.take(account, senderDomains, recipients);
   }
 
-  /**
-   * Charges deliveries with the priority high to the quota of their account.
-   *
-   * @param account id of the account
-   * @return why the deliveries must have the priority normal; empty if they can have high
-   */
+  @Override
   public Optional<String> chargeHighPriority(String account, int recipients) {
     return quotaClient.takeHighPriority(account, recipients);
-  }
-
-  /** Returns estimates of waiting times for one request, about the messages of a filter. */
-  public WaitEstimates estimates(OwnerFilter filter, ReadMeter meter) {
-    return new WaitEstimates(
-        browser(filter, meter), history(filter, meter), this::weight, clock.instant());
-  }
-
-  /** Returns estimates of waiting times for one request of an operator. */
-  public WaitEstimates estimates() {
-    return new WaitEstimates(browser(), history(), this::weight, clock.instant());
   }
 
   /** Sets the source of the weights of accounts, by their ids. It must not block. */
@@ -542,25 +499,22 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     replicas.useWeights(weights);
   }
 
-  /** Returns the weight of the account with an id. */
+  @Override
   public int weight(String accountId) {
     return replicas.weight(accountId);
   }
 
-  /**
-   * Sets how many claims of a zone this node wants to hold, not counting those of limited domains.
-   * The number is divided equally among the shards.
-   */
+  @Override
   public void setZoneDemand(String zone, int claims) {
     claimReceivers.setDemand(zone, claims);
   }
 
-  /** Limits the claims of a domain. The limit is divided equally among the shards. */
+  @Override
   public void limitDomain(LimitScope scope, int claims) {
     claimReceivers.limit(scope, claims);
   }
 
-  /** Removes the limit on the claims of a domain. */
+  @Override
   public void unlimitDomain(LimitScope scope) {
     claimReceivers.unlimit(scope);
   }
@@ -588,73 +542,53 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     default void beforeJoin() {}
   }
 
-  /** Returns the node that leads the shard of a message; empty if the leader is unknown. */
+  @Override
   public Optional<String> leader(MessageId id) {
     return replicas.groups().get(id.shard() + 1).leader();
   }
 
-  /** Asks a node what a delivery waits for. Completes exceptionally if the node is unreachable. */
+  @Override
   public CompletableFuture<Explained> explain(String node, Explain request) {
     return replicas.peerService(node).explain(request);
   }
 
-  /**
-   * Asks a node about itself. Completes exceptionally if the node is unreachable or has an older
-   * version.
-   */
+  @Override
   public CompletableFuture<NodeAnswer> ask(String node, NodeQuestion request) {
     return replicas.peerService(node).ask(request);
   }
 
-  /**
-   * Returns statistics, as applied by this node.
-   *
-   * @param owner messages that the caller may read
-   * @throws IllegalArgumentException if the request is invalid
-   */
-  public GetStatisticsResponse statistics(
-      GetStatisticsRequest request, OwnerFilter owner, ReadMeter meter) {
-    return new StatisticsQuery(entries, request, owner, meter, clock.instant()).read();
-  }
-
-  /** See {@link StatisticsCollector#addSamples}. */
+  @Override
   public void addSampleStatistics(List<SampleStatistics> samples) throws QueueException {
     statistics.addSamples(samples);
   }
 
-  /** Returns the automatic actions for accounts. */
+  @Override
   public SenderActions senderActions() {
     return senderActions;
   }
 
-  /**
-   * Returns the log index up to which this node has applied a shard; empty unless it leads the
-   * shard.
-   */
+  @Override
   public OptionalLong ledShardIndex(int shard) {
     RaftGroupHandle group = replicas.shardGroups().get(shard);
     return group.leading() ? OptionalLong.of(group.applied().index()) : OptionalLong.empty();
   }
 
-  /** Returns the results of the last hour, as applied by this node. */
+  @Override
   public TrafficHistory traffic() {
     return traffic.history();
   }
 
-  /** Returns the thread that holds this node's permits for each throttle. */
+  @Override
   public SlotRequestThread sends() {
     return throttles.thread();
   }
 
-  /** Returns this node's assignment; empty until the node has read a cluster document. */
+  @Override
   public Optional<NodeAssignment> assignment() {
     return assignments.current();
   }
 
-  /**
-   * Reports the outcome of an attempt. Does not block. The outcome is in the local journal when the
-   * future of {@link #outcomesWritten} completes. The shard receives it later.
-   */
+  @Override
   public void report(long epoch, Outcome outcome) {
     int node = lease.first().join().node();
     int shard = MessageId.of(outcome.getId()).shard();
@@ -680,7 +614,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     }
   }
 
-  /** Returns the incidents of a message, which has none after its end. */
+  @Override
   public StoredIncidents incidents(MessageId id) {
     return replicas
         .shards()
@@ -690,27 +624,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         .orElse(StoredIncidents.getDefaultInstance());
   }
 
-  /** Returns the number of deliveries that are held as poison, in the replicas of this node. */
+  @Override
   public int heldAsPoison() {
     return replicas.shards().stream().mapToInt(Shard::heldAsPoison).sum();
-  }
-
-  /** Returns the zones with open mail whose next hop refuses all mail, each with a reply. */
-  public Map<String, String> refusedZones() {
-    NextHopStates states = new NextHopStates(entries());
-    Map<String, String> replies = new TreeMap<>();
-    for (ZoneConfig zone : settings().orElse(ClusterDocumentSettings.NONE).zones().values()) {
-      states
-          .read(zone)
-          .filter(NextHopState::refusesAll)
-          .filter(
-              _ ->
-                  !zones()
-                      .getOrDefault(zone.name(), DeliveryCounts.ZERO)
-                      .equals(DeliveryCounts.ZERO))
-          .ifPresent(state -> replies.put(zone.name(), state.reply()));
-    }
-    return replies;
   }
 
   /** Tests unreachable receivers of the shards that this node leads. Called once a second. */
@@ -724,34 +640,27 @@ public final class Queue implements MessageSubmission, AutoCloseable {
                     .ifPresent(outages -> outages.test(tester, clusterClock().millis())));
   }
 
-  /** Completes when all outcomes reported so far would survive a crash of this process (I6). */
+  @Override
   public CompletableFuture<Void> outcomesWritten() {
     return journal.written();
   }
 
-  /** Returns the number of claims of this node whose outcome is not confirmed yet. */
+  @Override
   public int held() {
     return claimReceivers.held();
   }
 
-  /** Returns the number of outcomes that the shards have not confirmed yet. */
+  @Override
   public int unconfirmedOutcomes() {
     return journal.openCount();
   }
 
-  /**
-   * Returns whether the lease with this epoch is valid by the node's own clock, with a safety
-   * margin (I5).
-   */
+  @Override
   public boolean leaseAlive(long epoch) {
     return lease.alive(epoch);
   }
 
-  /**
-   * Opens the content of an open message.
-   *
-   * @throws QueueException if this node's replica has no open message with this id
-   */
+  @Override
   public MessageContent open(MessageId id) throws QueueException {
     if (id.shard() >= replicas.shards().size()) {
       throw new QueueException(Reason.UNKNOWN, "message " + id + ": unknown shard " + id.shard());
@@ -764,43 +673,37 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return new MessageContent(shard, id, message);
   }
 
-  /** Returns the state machine of the control group on this node. */
+  @Override
   public ControlStateMachine control() {
     return replicas.control();
   }
 
-  /** Returns the cluster document with its earlier versions. */
+  @Override
   public ClusterDocuments documents() {
     return documents;
   }
 
-  /** Returns the suspensions of zones, domains, sites, sources and accounts. */
+  @Override
   public Suspensions suspensions() {
     return suspensions;
   }
 
-  /** Returns the drains of nodes. */
+  @Override
   public Drains drains() {
     return drains;
   }
 
-  /** Returns the replicated list of the members of the cluster. */
+  @Override
   public ClusterMembers members() {
     return members;
   }
 
-  /** Returns the automatic actions for receivers that refuse mail. */
+  @Override
   public AutomaticActions actions() {
     return actions;
   }
 
-  /**
-   * Adds an event that belongs to no message to the event stream. Blocks until the event is
-   * committed.
-   *
-   * @param event event, whose texts are shortened to 1,000 characters
-   * @throws QueueException if no majority committed the event in time, or a node is too old
-   */
+  @Override
   public void addClusterEvent(AddClusterEvent event) throws QueueException {
     // Readers find such events in any shard.
     int shard =
@@ -819,18 +722,12 @@ public final class Queue implements MessageSubmission, AutoCloseable {
                 CLUSTER_EVENT_TIMEOUT);
   }
 
-  /** Returns the open delivery status notifications of the shards that this node leads. */
+  @Override
   public Notifications notifications() {
     return notifications;
   }
 
-  /**
-   * Adds a report to the timeline of a delivery, which can have ended. Returns after a majority has
-   * committed the report.
-   *
-   * @return false if the delivery is unknown, or its timeline was deleted
-   * @throws QueueException if the result is unknown after a timeout, or a node is too old
-   */
+  @Override
   public boolean addReport(AddReport report) throws QueueException {
     int shard = MessageId.of(report.getId()).shard();
     return shard < replicas.shards().size()
@@ -844,50 +741,47 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             instanceof ApplyResult.Accepted;
   }
 
-  /** Returns the address on which this process listens for other nodes. */
+  @Override
   public HostPort address() {
     return replicas.host().address();
   }
 
-  /** Returns the highest format level of the logs of this node. */
+  @Override
   public int formatLevel() {
     return replicas.groups().stream().mapToInt(group -> group.applied().level()).max().orElse(0);
   }
 
-  /** Accepts requests of new nodes from now on. */
+  @Override
   public void admit(NodeAdmission admission) {
     replicas.host().admit(admission);
   }
 
-  /** Returns the time of the cluster, which a wrong clock of this machine does not change. */
+  @Override
   public InstantSource clusterClock() {
     return clock;
   }
 
-  /** Returns the certificates for connections between nodes; empty without TLS. */
+  @Override
   public Optional<PeerCertificates> peerCertificates() {
     return replicas.host().certificates();
   }
 
-  /**
-   * Writes the applied state of the control group to disk. After a crash, this node can then read
-   * that state before the cluster has a leader. Waits for the disk.
-   */
+  @Override
   public void flushControlGroup() {
     replicas.host().flush(replicas.groups().getFirst().name());
   }
 
-  /** Returns the key-value store of the cluster. */
+  @Override
   public KeyValueStore entries() {
     return entries;
   }
 
-  /** Returns the checks whether the data of this node is current. */
+  @Override
   public ReplicaFreshness freshness() {
     return new ReplicaFreshness(replicas, entries, this::groups, this::isLeased);
   }
 
-  /** Returns the barrier that a change passes before it is confirmed to a client. */
+  @Override
   public ChangeBarrier changes() {
     return changes;
   }
@@ -896,67 +790,42 @@ public final class Queue implements MessageSubmission, AutoCloseable {
     return lease.held().filter(held -> lease.alive(held.epoch())).isPresent();
   }
 
-  /** Returns a writer of the replicated state. */
+  @Override
   public BackupWriter backup() {
     return new BackupWriter(replicas);
   }
 
-  /** Returns the restore of this cluster from a backup. */
+  @Override
   public BackupRestorer restorer() {
     return new BackupRestorer(replicas, documents, entries);
   }
 
-  /** Returns the recovery of single shards. */
+  @Override
   public ShardRecovery shardRecovery() {
     return new ShardRecovery(replicas, entries);
   }
 
-  /** Returns the confirmation of the cluster document. */
+  @Override
   public DocumentConfirmation documentConfirmation() {
     return confirmation;
   }
 
-  /** Returns read access to the whole queue. */
-  public QueueBrowser browser() {
-    return browser(OwnerFilter.ALL);
-  }
-
-  /** Returns read access to the messages that a filter includes. */
-  public QueueBrowser browser(OwnerFilter filter) {
-    return browser(filter, ReadMeter.NONE);
-  }
-
-  /** Like {@link #browser(OwnerFilter)}, for one thread whose reads a meter can delay. */
+  @Override
   public QueueBrowser browser(OwnerFilter filter, ReadMeter meter) {
     return new QueueBrowser(replicas, clock, filter, meter);
   }
 
-  /** Returns the history of all messages. */
-  public MessageHistory history() {
-    return history(OwnerFilter.ALL);
-  }
-
-  /** Returns the history of the messages that a filter includes. */
-  public MessageHistory history(OwnerFilter filter) {
-    return history(filter, ReadMeter.NONE);
-  }
-
-  /** Like {@link #history(OwnerFilter)}, for one thread whose reads a meter can delay. */
+  @Override
   public MessageHistory history(OwnerFilter filter, ReadMeter meter) {
     return new MessageHistory(replicas, browser(filter, meter), filter, restorer()::origin);
   }
 
-  /** Returns the health of this node's replicas. */
+  @Override
   public ReplicaHealth health() {
     return new ReplicaHealth(replicas);
   }
 
-  /** Returns access to the operations for deliveries. */
-  public MessageOperations operations() {
-    return operations(OwnerFilter.ALL);
-  }
-
-  /** Returns access to the operations for deliveries of the messages that a filter includes. */
+  @Override
   public MessageOperations operations(OwnerFilter filter) {
     return new MessageOperations(
         replicas,
@@ -965,37 +834,29 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         settings.queue().submitTimeout());
   }
 
-  /** Returns the operations on selections of deliveries. */
+  @Override
   public SelectionOperations selectionOperations() {
     return selectionOperations;
   }
 
-  /** Returns lists of selected deliveries. */
+  @Override
   public SelectionList selections() {
     return new SelectionList(replicas.shardGroups());
   }
 
-  /** Returns the scans that count the queue by age, site, source and account. */
+  @Override
   public QueueScans scans() {
     return scans;
   }
 
-  /** Returns exact delivery counts by zone, over all shards. */
-  public Map<String, DeliveryCounts> zones() {
-    return browser().zones();
-  }
-
-  /** Returns exact delivery counts of one lane, over all shards. */
+  @Override
   public DeliveryCounts domain(String zone, String domain) {
     return replicas.shards().stream()
         .map(shard -> shard.domain(zone, domain))
         .reduce(DeliveryCounts.ZERO, DeliveryCounts::plus);
   }
 
-  /**
-   * Returns the state of every Raft group as known to this node. An added shard follows when this
-   * node stores new mail in it.
-   */
+  @Override
   public List<GroupState> groups() {
     return replicas.groups().stream()
         .limit(replicas.shardsForMail().size() + 1L)
@@ -1010,20 +871,17 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         .toList();
   }
 
-  /**
-   * Returns the nodes, with their versions, that are too old for the newest format level; empty if
-   * there are none.
-   */
+  @Override
   public String olderNodes() {
     return replicas.known().olderNodes();
   }
 
-  /** Returns the free space of the disk with the data directory, in bytes. */
+  @Override
   public long freeDiskBytes() {
     return disk.freeBytes();
   }
 
-  /** Returns whether the disk of this node will soon be too full to store mail. */
+  @Override
   public boolean isDiskLow() {
     return disk.isLow();
   }
@@ -1041,7 +899,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         .or(() -> disk.problem().map(_ -> "the disk is nearly full (see queue.minFreeBytes)"));
   }
 
-  /** Returns why this node cannot accept mail; empty if it can. */
+  @Override
   public Optional<String> notReadyReason() {
     if (!accepting) {
       return Optional.of("stopping");
@@ -1064,10 +922,7 @@ public final class Queue implements MessageSubmission, AutoCloseable {
         .or(replicas.progress()::notReadyReason);
   }
 
-  /**
-   * Returns why no mail can be stored at present; empty if it can. An election is no reason,
-   * because mail waits for its end.
-   */
+  @Override
   public Optional<String> refusalReason() {
     Optional<String> hung = hungDisk();
     if (hung.isPresent()) {
@@ -1087,17 +942,9 @@ public final class Queue implements MessageSubmission, AutoCloseable {
             + (unreachable.isEmpty() ? "" : "; unreachable: " + String.join(", ", unreachable)));
   }
 
-  /**
-   * Returns the checksums of all replicas, which the replicas of a group compute at the same log
-   * index (I8). Replicas that do not answer before the timeout have an error instead.
-   */
+  @Override
   public List<ReplicaChecksum> verifyState(Duration timeout) {
     return new ReplicaComparison(replicas, replicas.members().addresses().keySet()).take(timeout);
-  }
-
-  /** Returns the current state of the cluster, as applied by this node. */
-  public ClusterState cluster() {
-    return replicas.control().current();
   }
 
   /** Rejects new uploads. Open uploads can still be completed. */

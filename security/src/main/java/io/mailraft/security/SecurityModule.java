@@ -4,7 +4,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.dkim.DkimKeySelector;
@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 /** Creates and starts the parts of a node for secrets, DKIM keys and the admission of nodes. */
 public final class SecurityModule {
   private final String node;
-  private final Queue queue;
+  private final ClusterMembership queue;
   private final InstantSource clock;
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
@@ -38,7 +38,7 @@ public final class SecurityModule {
    *
    * @throws IOException if the file of the key cannot be used
    */
-  public SecurityModule(MailraftConfig config, Queue queue, InstantSource clock)
+  public SecurityModule(MailraftConfig config, ClusterMembership queue, InstantSource clock)
       throws IOException {
     this.node = config.node().id();
     this.queue = queue;

@@ -5,7 +5,7 @@ import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.SitesAnswer;
 import io.mailraft.api.link.SitesQuestion;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueStatus;
 import io.mailraft.queue.control.NodeRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,9 +24,9 @@ public final class NodeQuestions {
   private static final Logger LOG = LoggerFactory.getLogger(NodeQuestions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  private final Queue queue;
+  private final QueueStatus queue;
 
-  public NodeQuestions(Queue queue) {
+  public NodeQuestions(QueueStatus queue) {
     this.queue = queue;
   }
 

@@ -5,7 +5,7 @@ import io.mailraft.admin.check.dns.ResolverLookups;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.mail.header.HeaderFields;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.dkim.DkimKeys;
@@ -55,7 +55,7 @@ public final class DomainCheck {
    */
   public static DomainCheck of(
       DnsResolver dns,
-      Queue queue,
+      ClusterControl queue,
       Supplier<Router> router,
       HeloNames heloNames,
       DkimKeys keys,

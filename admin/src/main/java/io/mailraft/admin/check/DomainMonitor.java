@@ -5,7 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.EntryBackup;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
@@ -57,7 +57,7 @@ public final class DomainMonitor {
 
   private final DomainCheck check;
   private final HeloNames heloNames;
-  private final Queue queue;
+  private final ClusterControl queue;
   private final InstantSource clock;
   private final AtomicInteger failed = new AtomicInteger();
   private final Cache<String, Boolean> used =
@@ -72,7 +72,7 @@ public final class DomainMonitor {
   public DomainMonitor(
       DomainCheck check,
       HeloNames heloNames,
-      Queue queue,
+      ClusterControl queue,
       InstantSource clock,
       MeterRegistry metrics) {
     this.check = check;

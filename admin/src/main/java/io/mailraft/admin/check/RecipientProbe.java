@@ -8,7 +8,7 @@ import io.mailraft.admin.check.dns.ResolverLookups;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.DeliveryEngine;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueClaims;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
@@ -24,7 +24,7 @@ public final class RecipientProbe {
   private final String node;
   private final DeliveryProbes probes;
   private final DeliveryEngine engine;
-  private final Queue queue;
+  private final QueueClaims queue;
   private final Supplier<Router> router;
 
   /**
@@ -37,7 +37,7 @@ public final class RecipientProbe {
       String node,
       DeliveryProbes probes,
       DeliveryEngine engine,
-      Queue queue,
+      QueueClaims queue,
       Supplier<Router> router) {
     this.node = node;
     this.probes = probes;

@@ -14,7 +14,7 @@ import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.delivery.status.ConnectionUsage;
 import io.mailraft.delivery.status.DomainStatus;
 import io.mailraft.delivery.status.SiteStatus;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueClaims;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.grants.NodeSlots;
 import io.mailraft.queue.grants.SlotSpacing;
@@ -45,14 +45,14 @@ public final class DeliveryDiagnostics {
   /** Most site and source pairs, and most users of connections, that an answer names. */
   private static final int NAMED_MAX = 5;
 
-  private final Queue queue;
+  private final QueueClaims queue;
   private final DeliveryEngine delivery;
   private final InstantSource clock;
 
   /**
    * @param clock wall clock, because the answer contains times, and warm-up limits are per day
    */
-  public DeliveryDiagnostics(Queue queue, DeliveryEngine delivery, InstantSource clock) {
+  public DeliveryDiagnostics(QueueClaims queue, DeliveryEngine delivery, InstantSource clock) {
     this.queue = queue;
     this.delivery = delivery;
     this.clock = clock;

@@ -18,7 +18,7 @@ import io.mailraft.config.zone.ReceiverResolver;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.mail.smtp.SmtpReply;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.NodeAssignment;
 import java.util.ArrayList;
@@ -38,13 +38,14 @@ public final class EffectiveSettingsRpc {
   private static final String NODE_SECTION = "delivery.";
 
   private final Supplier<List<Setting>> node;
-  private final Queue queue;
+  private final ClusterControl queue;
   private final RouteLookup routes;
 
   /**
    * @param node settings of this node
    */
-  public EffectiveSettingsRpc(Supplier<List<Setting>> node, Queue queue, RouteLookup routes) {
+  public EffectiveSettingsRpc(
+      Supplier<List<Setting>> node, ClusterControl queue, RouteLookup routes) {
     this.node = node;
     this.queue = queue;
     this.routes = routes;

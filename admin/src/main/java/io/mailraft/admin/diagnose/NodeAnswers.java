@@ -14,7 +14,7 @@ import io.mailraft.delivery.status.SiteReport;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.delivery.trace.ConversationTracer;
 import io.mailraft.feedback.log.DeliveryLog;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueStatus;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,13 +33,16 @@ public final class NodeAnswers {
   /** Maximum number of sites in an answer. */
   private static final int SITES_MAX = 500;
 
-  private final Queue queue;
+  private final QueueStatus queue;
   private final DeliveryEngine delivery;
   private final DeliveryDiagnostics diagnostics;
   private final DeliveryLog log;
 
   public NodeAnswers(
-      Queue queue, DeliveryEngine delivery, DeliveryDiagnostics diagnostics, DeliveryLog log) {
+      QueueStatus queue,
+      DeliveryEngine delivery,
+      DeliveryDiagnostics diagnostics,
+      DeliveryLog log) {
     this.log = log;
     this.queue = queue;
     this.delivery = delivery;

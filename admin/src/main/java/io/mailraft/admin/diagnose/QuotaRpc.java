@@ -4,7 +4,7 @@ import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaResponse;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.QuotaUsage;
@@ -22,11 +22,11 @@ public final class QuotaRpc {
   private static final int USAGES_MAX = 1000;
   private static final int NAME_CHARS_MAX = 256;
 
-  private final Queue queue;
+  private final ClusterControl queue;
   private final InstantSource clock;
   private final Supplier<Stream<Account>> accounts;
 
-  public QuotaRpc(Queue queue, Supplier<Stream<Account>> accounts, InstantSource clock) {
+  public QuotaRpc(ClusterControl queue, Supplier<Stream<Account>> accounts, InstantSource clock) {
     this.accounts = accounts;
     this.queue = queue;
     this.clock = clock;

@@ -5,7 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.mailraft.api.admin.QueueRow;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.admin.WhyRequest;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.selection.QueueTally;
@@ -36,7 +36,7 @@ public final class WaitingReasons {
 
   private final AsyncLoadingCache<DeliveryId, Optional<WaitReason>> answers;
 
-  public WaitingReasons(Queue queue) {
+  public WaitingReasons(QueueAdministration queue) {
     WhyRpc why = new WhyRpc(queue, queue.clusterClock());
     this.answers =
         Caffeine.newBuilder()

@@ -14,7 +14,7 @@ import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredIncidents;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
@@ -65,10 +65,10 @@ public final class WhyRpc {
 
   private static final long NODE_TIMEOUT_MILLIS = 2000;
 
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final InstantSource clock;
 
-  public WhyRpc(Queue queue, InstantSource clock) {
+  public WhyRpc(QueueAdministration queue, InstantSource clock) {
     this.queue = queue;
     this.clock = clock;
   }

@@ -1,7 +1,7 @@
 package io.mailraft.admin.document;
 
 import io.mailraft.config.receiver.Throttle;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.operation.ClusterMembers;
@@ -22,12 +22,12 @@ public final class ClusterNotices {
   private static final int BUSY_MINUTES = 2;
 
   private final String version;
-  private final Queue queue;
+  private final QueueAdministration queue;
 
   /**
    * @param version version of this node
    */
-  public ClusterNotices(String version, Queue queue) {
+  public ClusterNotices(String version, QueueAdministration queue) {
     this.version = version;
     this.queue = queue;
   }

@@ -1,6 +1,6 @@
 package io.mailraft.admin.log;
 
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueStatus;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -14,7 +14,7 @@ public final class ClusterLog {
   /** Time after which a start that waits for other nodes is logged. */
   private static final Duration START_MAX = Duration.ofSeconds(30);
 
-  private final Queue queue;
+  private final QueueStatus queue;
   private final MembershipLog membership;
   private final AcceptanceLog acceptance = new AcceptanceLog(System::nanoTime);
 
@@ -24,7 +24,7 @@ public final class ClusterLog {
   /**
    * @param self name of this node
    */
-  public ClusterLog(String self, Queue queue) {
+  public ClusterLog(String self, QueueStatus queue) {
     this.queue = queue;
     this.membership = new MembershipLog(self);
   }

@@ -5,7 +5,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.ingress.smtp.SmtpEvents;
 import io.mailraft.ingress.submission.MessageLog;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.MessageId;
@@ -39,7 +39,7 @@ public final class NodeMetrics {
 
   private final ZoneLabels zones;
   private final AcceptMetrics accept;
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final MultiGauge faults;
 
   /**
@@ -48,7 +48,7 @@ public final class NodeMetrics {
    */
   public NodeMetrics(
       MeterRegistry registry,
-      Queue queue,
+      QueueAdministration queue,
       Function<String, List<SiteStatus>> sites,
       LongSupplier dropped,
       InstantSource clock) {
@@ -76,7 +76,7 @@ public final class NodeMetrics {
     Gauge.builder("mailraft.settings.unequal", queue, q -> q.health().unequalSettings().size())
         .description("settings that must be equal on all nodes, but differ")
         .register(registry);
-    Gauge.builder("mailraft.disk.free", queue, Queue::freeDiskBytes)
+    Gauge.builder("mailraft.disk.free", queue, QueueAdministration::freeDiskBytes)
         .description("free space of the disk with the data directory")
         .baseUnit("bytes")
         .register(registry);
@@ -101,11 +101,12 @@ public final class NodeMetrics {
             q -> openDeliveries(q, q.cluster().targets().zones()))
         .description("open deliveries of zones that an operator has suspended")
         .register(registry);
-    Gauge.builder("mailraft.poison.deliveries", queue, Queue::heldAsPoison)
+    Gauge.builder("mailraft.poison.deliveries", queue, QueueAdministration::heldAsPoison)
         .description(
             "deliveries that are held because nodes crashed or stalled during their attempts")
         .register(registry);
-    Gauge.builder("mailraft.queue.outcomes.unconfirmed", queue, Queue::unconfirmedOutcomes)
+    Gauge.builder(
+            "mailraft.queue.outcomes.unconfirmed", queue, QueueAdministration::unconfirmedOutcomes)
         .description("outcomes that no shard has confirmed yet")
         .register(registry);
     new JvmMemoryMetrics().bindTo(registry);
@@ -134,11 +135,11 @@ public final class NodeMetrics {
     faults.register(rows);
   }
 
-  private static Set<String> unserved(Queue queue) {
+  private static Set<String> unserved(QueueAdministration queue) {
     return queue.assignment().map(NodeAssignment::unservedZones).orElse(Set.of());
   }
 
-  private static double openDeliveries(Queue queue, Set<String> zones) {
+  private static double openDeliveries(QueueAdministration queue, Set<String> zones) {
     Map<String, DeliveryCounts> counts = queue.zones();
     return zones.stream()
         .map(zone -> counts.getOrDefault(zone, DeliveryCounts.ZERO))

@@ -2,7 +2,7 @@ package io.mailraft.admin.metrics;
 
 import com.google.common.base.Suppliers;
 import io.mailraft.delivery.status.SiteStatus;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -58,7 +58,7 @@ final class QueueMetrics {
   QueueMetrics(
       MeterRegistry registry,
       ZoneLabels zones,
-      Queue queue,
+      QueueAdministration queue,
       InstantSource clock,
       Function<String, List<SiteStatus>> sites) {
     this.registry = registry;

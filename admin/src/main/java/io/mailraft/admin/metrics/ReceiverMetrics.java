@@ -3,7 +3,7 @@ package io.mailraft.admin.metrics;
 import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.StatisticsRow;
 import io.mailraft.delivery.Outcome;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.statistics.Property;
@@ -53,7 +53,7 @@ public final class ReceiverMetrics {
   }
 
   /** Starts to follow the largest receivers of the last day. */
-  public void start(PeriodicTasks tasks, Queue queue) {
+  public void start(PeriodicTasks tasks, QueueMessages queue) {
     tasks.every(
         "receiver-metrics",
         INTERVAL,

@@ -16,7 +16,7 @@ import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
 import io.mailraft.mail.smtp.SmtpReply;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.Suspension;
@@ -83,7 +83,7 @@ final class ProblemFinder {
   /** The counts are those of the last scan, which the next call renews. */
   private static final Duration COUNT_TIMEOUT = Duration.ofMillis(100);
 
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final NodeQuestions nodes;
   private final SiteList sites;
   private final WebhookControl webhooks;
@@ -96,7 +96,7 @@ final class ProblemFinder {
    * @param clock wall clock, because the results have times of the log
    */
   ProblemFinder(
-      Queue queue,
+      QueueAdministration queue,
       NodeQuestions nodes,
       SiteList sites,
       WebhookControl webhooks,

@@ -6,7 +6,7 @@ import io.mailraft.api.admin.ListSitesRequest;
 import io.mailraft.api.admin.ListSitesResponse;
 import io.mailraft.api.admin.Site;
 import io.mailraft.api.link.SiteState;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueStatus;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.ReplyCategories;
@@ -25,14 +25,14 @@ final class SiteList {
   private static final int LIMIT_DEFAULT = 50;
   private static final int LIMIT_MAX = 1_000;
 
-  private final Queue queue;
+  private final QueueStatus queue;
   private final NodeQuestions nodes;
   private final InstantSource clock;
 
   /**
    * @param clock wall clock, because the results have times of the log
    */
-  SiteList(Queue queue, NodeQuestions nodes, InstantSource clock) {
+  SiteList(QueueStatus queue, NodeQuestions nodes, InstantSource clock) {
     this.queue = queue;
     this.nodes = nodes;
     this.clock = clock;

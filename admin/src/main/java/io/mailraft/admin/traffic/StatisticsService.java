@@ -18,7 +18,7 @@ import io.mailraft.api.link.LogAnswer;
 import io.mailraft.api.link.LogQuestion;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.config.value.MessageIdField;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.raft.member.Member;
@@ -42,11 +42,11 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
   /** A node waits for its turn, and then reads at least one file. */
   private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(8);
 
-  private final Queue queue;
+  private final QueueAdministration queue;
   private final NodeQuestions nodes;
   private final Semaphore queries = new Semaphore(QUERIES_MAX, true);
 
-  public StatisticsService(Queue queue) {
+  public StatisticsService(QueueAdministration queue) {
     this.queue = queue;
     this.nodes = new NodeQuestions(queue);
   }

@@ -16,7 +16,7 @@ import io.mailraft.config.value.SitePattern;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.route.Route;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.router.Router;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
@@ -44,13 +44,14 @@ final class TraceReader {
   private static final Pattern DOMAIN = Pattern.compile("[^*:]*[a-z][^:]*");
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
 
-  private final Queue queue;
+  private final ClusterControl queue;
   private final NodeQuestions nodes;
   private final DeliveryEngine delivery;
   private final Supplier<Router> router;
   private final Semaphore traces = new Semaphore(TRACES_MAX);
 
-  TraceReader(Queue queue, NodeQuestions nodes, DeliveryEngine delivery, Supplier<Router> router) {
+  TraceReader(
+      ClusterControl queue, NodeQuestions nodes, DeliveryEngine delivery, Supplier<Router> router) {
     this.router = router;
     this.queue = queue;
     this.nodes = nodes;

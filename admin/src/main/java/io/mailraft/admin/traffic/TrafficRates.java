@@ -5,7 +5,7 @@ import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
 import io.mailraft.api.admin.TrafficMinute;
 import io.mailraft.config.value.SitePattern;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueStatus;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.queue.traffic.TrafficHistory.Minute;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 final class TrafficRates {
   private static final int MINUTES_DEFAULT = 60;
 
-  private final Queue queue;
+  private final QueueStatus queue;
   private final NodeQuestions nodes;
   private final SiteList sites;
   private final InstantSource clock;
@@ -28,7 +28,7 @@ final class TrafficRates {
   /**
    * @param clock wall clock, because the results have times of the log
    */
-  TrafficRates(Queue queue, NodeQuestions nodes, SiteList sites, InstantSource clock) {
+  TrafficRates(QueueStatus queue, NodeQuestions nodes, SiteList sites, InstantSource clock) {
     this.queue = queue;
     this.nodes = nodes;
     this.sites = sites;

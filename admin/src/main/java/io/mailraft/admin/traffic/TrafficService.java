@@ -21,7 +21,7 @@ import io.mailraft.api.admin.TraceRequest;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.feedback.webhook.WebhookControl;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;
 import java.time.InstantSource;
@@ -42,7 +42,7 @@ public final class TrafficService extends TrafficGrpc.TrafficImplBase {
    * @param clock wall clock
    */
   public TrafficService(
-      Queue queue,
+      QueueAdministration queue,
       DeliveryEngine delivery,
       Supplier<Router> router,
       WebhookControl webhooks,

@@ -12,7 +12,7 @@ import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.feedback.DeliveryLogSettings;
 import io.mailraft.ingress.http.v1.events.EventJson;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
@@ -62,7 +62,7 @@ public final class DeliveryLog {
   /** Pages of one shard in a run, so that the others get their turn. */
   private static final int PAGES_MAX = 200;
 
-  private final Queue queue;
+  private final QueueFeedback queue;
   private final LogFiles files;
   private final GeneratedKey key;
   private final EventJson events;
@@ -79,7 +79,8 @@ public final class DeliveryLog {
   /**
    * @param directory directory of the files; is created when the log is enabled
    */
-  public DeliveryLog(Queue queue, SecretStore secrets, Path directory, InstantSource clock) {
+  public DeliveryLog(
+      QueueFeedback queue, SecretStore secrets, Path directory, InstantSource clock) {
     this.queue = queue;
     this.files = new LogFiles(directory, clock);
     this.key =

@@ -22,7 +22,7 @@ import io.mailraft.mail.dkim.SigningPermission.Scope;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.policy.hook.RecipientAddress;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -75,7 +75,7 @@ public final class NotificationSender implements AutoCloseable {
 
   private static final String PROTOCOL = "LOCAL";
 
-  private final Queue queue;
+  private final QueueFeedback queue;
   private final Notifications notifications;
   private final MailraftConfig config;
   private final ZoneChooser zones;
@@ -95,7 +95,7 @@ public final class NotificationSender implements AutoCloseable {
    * @param reserved returns the domains that accounts have; empty before the node has read them
    */
   public NotificationSender(
-      Queue queue,
+      QueueFeedback queue,
       MailraftConfig config,
       ZoneChooser zones,
       BiPredicate<String, String> isForwarded,

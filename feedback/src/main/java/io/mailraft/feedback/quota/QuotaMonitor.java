@@ -9,7 +9,7 @@ import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
 import io.mailraft.config.quota.Quota;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.grants.QuotaCounter;
@@ -56,7 +56,7 @@ public final class QuotaMonitor implements AutoCloseable {
   private final Cache<String, String> raised =
       Caffeine.newBuilder().maximumSize(RAISED_MAX).build();
 
-  private final Queue queue;
+  private final ClusterControl queue;
   private final InstantSource clock;
   private final ThreadPoolExecutor thread =
       new ThreadPoolExecutor(
@@ -113,7 +113,7 @@ public final class QuotaMonitor implements AutoCloseable {
   /**
    * @param clock wall clock, for the age of remembered events
    */
-  public QuotaMonitor(Queue queue, InstantSource clock) {
+  public QuotaMonitor(ClusterControl queue, InstantSource clock) {
     this.queue = queue;
     this.clock = clock;
   }

@@ -11,7 +11,7 @@ import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.srs.SrsSenders;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageSummary;
@@ -58,7 +58,7 @@ public final class ReportProcessor {
 
   private final Supplier<Optional<ReportSettings>> settings;
   private final SignedReturnPaths returnPaths;
-  private final Queue queue;
+  private final QueueFeedback queue;
   private final ReportRecorder recorder;
   private final ZoneChooser router;
   private final SrsSenders forwarded;
@@ -76,7 +76,7 @@ public final class ReportProcessor {
       Supplier<Optional<ReportSettings>> settings,
       SignedReturnPaths returnPaths,
       SrsSenders forwarded,
-      Queue queue,
+      QueueFeedback queue,
       ReportRecorder recorder,
       ZoneChooser router) {
     this.settings = settings;

@@ -14,7 +14,7 @@ import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.suppression.AutomaticSuppression;
 import io.mailraft.policy.suppression.SuppressionAccounts;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
@@ -32,11 +32,12 @@ import org.slf4j.LoggerFactory;
 public final class ReportRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ReportRecorder.class);
 
-  private final Queue queue;
+  private final QueueFeedback queue;
   private final ReplyClassifier classifier;
   private final AutomaticSuppression suppression;
 
-  public ReportRecorder(Queue queue, ReplyClassifier classifier, AutomaticSuppression suppression) {
+  public ReportRecorder(
+      QueueFeedback queue, ReplyClassifier classifier, AutomaticSuppression suppression) {
     this.queue = queue;
     this.classifier = classifier;
     this.suppression = suppression;

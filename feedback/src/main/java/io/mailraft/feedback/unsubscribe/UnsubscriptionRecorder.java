@@ -5,7 +5,7 @@ import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.policy.suppression.AutomaticSuppression;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.limit.KeyedPermits;
@@ -40,7 +40,7 @@ public final class UnsubscriptionRecorder {
 
   private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(8);
 
-  private final Queue queue;
+  private final QueueFeedback queue;
   private final AutomaticSuppression suppression;
   private final KeyedPermits limiter = new KeyedPermits(CONCURRENT_MAX);
   private final Map<Subscription, CompletableFuture<Boolean>> inProgress =
@@ -55,7 +55,7 @@ public final class UnsubscriptionRecorder {
 
   private record Subscription(String account, String list, String recipient) {}
 
-  public UnsubscriptionRecorder(Queue queue, AutomaticSuppression suppression) {
+  public UnsubscriptionRecorder(QueueFeedback queue, AutomaticSuppression suppression) {
     this.queue = queue;
     this.suppression = suppression;
   }

@@ -3,7 +3,7 @@ package io.mailraft.feedback.webhook;
 import io.mailraft.api.stored.StoredRefusedEvent;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
 import io.mailraft.security.account.AccountException;
@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /** State of the webhooks, and commands of operators for them. Works on every node. */
 public final class WebhookControl {
-  private final Queue queue;
+  private final QueueMessages queue;
   private final WebhookClient client;
   private final InstantSource clock;
   private final WebhookStates states;
@@ -26,7 +26,7 @@ public final class WebhookControl {
 
   /** Creates the control. The client sends the requests of tests. */
   public WebhookControl(
-      Queue queue, AccountWebhooks ofAccounts, WebhookClient client, InstantSource clock) {
+      QueueMessages queue, AccountWebhooks ofAccounts, WebhookClient client, InstantSource clock) {
     this.ofAccounts = ofAccounts;
     this.refused = new RefusedEvents(queue.entries(), clock);
     this.queue = queue;

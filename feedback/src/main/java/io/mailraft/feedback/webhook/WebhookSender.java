@@ -5,7 +5,7 @@ import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.ingress.http.v1.events.EventJson;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.replica.EventCursor;
@@ -72,7 +72,7 @@ final class WebhookSender {
 
   private final WebhookConfig endpoint;
   private final WebhookStates states;
-  private final Queue queue;
+  private final QueueMessages queue;
   private final SharedEventReader events;
   private final RefusedEvents refused;
   private final EventJson json;
@@ -99,7 +99,7 @@ final class WebhookSender {
   WebhookSender(
       WebhookConfig endpoint,
       WebhookStates states,
-      Queue queue,
+      QueueMessages queue,
       SharedEventReader events,
       EventJson json,
       WebhookClient client,

@@ -5,7 +5,7 @@ import io.mailraft.api.stored.StoredWebhook;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.hook.Webhooks;
 import io.mailraft.ingress.http.v1.events.EventJson;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
@@ -31,7 +31,7 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
 
-  private final Queue queue;
+  private final QueueMessages queue;
   private final WebhookClient client;
   private final InstantSource clock;
   private final EventJson json;
@@ -53,7 +53,7 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
    * @param clock wall clock, for the times of attempts
    */
   public WebhookSenders(
-      Queue queue,
+      QueueMessages queue,
       AccountWebhooks ofAccounts,
       WebhookClient client,
       InstantSource clock,

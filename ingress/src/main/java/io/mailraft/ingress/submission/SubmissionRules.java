@@ -1,7 +1,7 @@
 package io.mailraft.ingress.submission;
 
 import io.mailraft.config.feedback.NotificationSettings;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueAdmission;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.statistics.SenderActions.Restriction;
@@ -27,16 +27,16 @@ public interface SubmissionRules {
     return false;
   }
 
-  /** See {@link Queue#checkAccount}. */
+  /** See {@link QueueAdmission#checkAccount}. */
   default void checkAccount(String account) throws QueueException {}
 
-  /** See {@link Queue#charge}. */
+  /** See {@link QueueAdmission#charge}. */
   default QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
       throws QueueException {
     return QuotaReservation.NONE;
   }
 
-  /** See {@link Queue#chargeHighPriority}. */
+  /** See {@link QueueAdmission#chargeHighPriority}. */
   default Optional<String> chargeHighPriority(String account, int recipients) {
     return Optional.empty();
   }

@@ -3,7 +3,7 @@ package io.mailraft.node.adapter;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.SendPermits;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueClaims;
 import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.shard.claim.LimitScope;
 import java.time.Instant;
@@ -20,9 +20,9 @@ public final class DemandAdapter implements SendPermits, ClaimDemandListener {
    */
   private static final long NEW_DAY_SECONDS = 30;
 
-  private final Queue queue;
+  private final QueueClaims queue;
 
-  public DemandAdapter(Queue queue) {
+  public DemandAdapter(QueueClaims queue) {
     this.queue = queue;
   }
 

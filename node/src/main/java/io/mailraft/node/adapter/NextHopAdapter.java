@@ -3,7 +3,7 @@ package io.mailraft.node.adapter;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.outcome.NextHopWatch;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.NextHopStates;
 import io.micrometer.core.instrument.Gauge;
@@ -19,12 +19,12 @@ import org.slf4j.LoggerFactory;
 public final class NextHopAdapter {
   private static final Logger LOG = LoggerFactory.getLogger(NextHopAdapter.class);
 
-  private final Queue queue;
+  private final QueueMessages queue;
   private final NextHopWatch watch;
   private final NextHopStates states;
   private volatile Set<String> refused = Set.of();
 
-  public NextHopAdapter(Queue queue, NextHopWatch watch, MeterRegistry metrics) {
+  public NextHopAdapter(QueueMessages queue, NextHopWatch watch, MeterRegistry metrics) {
     this.queue = queue;
     this.watch = watch;
     this.states = new NextHopStates(queue.entries());

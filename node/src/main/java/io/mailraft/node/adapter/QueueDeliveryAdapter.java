@@ -19,7 +19,7 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.mail.mime.BodyProperties;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueClaims;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
@@ -51,10 +51,10 @@ import org.slf4j.LoggerFactory;
 public final class QueueDeliveryAdapter implements MessageContentReader, OutcomeSink {
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeliveryAdapter.class);
 
-  private final Queue queue;
+  private final QueueClaims queue;
   private final Consumer<Outcome> onOutcome;
 
-  public QueueDeliveryAdapter(Queue queue, Consumer<Outcome> onOutcome) {
+  public QueueDeliveryAdapter(QueueClaims queue, Consumer<Outcome> onOutcome) {
     this.onOutcome = onOutcome;
     this.queue = queue;
   }

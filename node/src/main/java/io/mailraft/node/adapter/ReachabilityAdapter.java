@@ -6,7 +6,7 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.reach.Contact;
 import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.delivery.reach.Reachability;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueStatus;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
@@ -24,9 +24,9 @@ import java.util.stream.Stream;
 /** Adapter between delivery and the health reports, which list the receivers of each node. */
 public final class ReachabilityAdapter implements OtherNodes {
   private final String self;
-  private final Queue queue;
+  private final QueueStatus queue;
 
-  public ReachabilityAdapter(String self, Queue queue) {
+  public ReachabilityAdapter(String self, QueueStatus queue) {
     this.self = self;
     this.queue = queue;
   }

@@ -5,7 +5,7 @@ import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.route.DefaultSources;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.operation.AutomaticActions;
 import java.time.Duration;
@@ -14,12 +14,12 @@ import java.util.Optional;
 /** Adapter that passes refusals from delivery to the automatic actions of the cluster. */
 public final class RefusalAdapter implements RefusalListener {
   private final String self;
-  private final Queue queue;
+  private final ClusterControl queue;
 
   /**
    * @param self name of this node
    */
-  public RefusalAdapter(String self, Queue queue) {
+  public RefusalAdapter(String self, ClusterControl queue) {
     this.self = self;
     this.queue = queue;
   }

@@ -12,7 +12,6 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.replica.LeaderClient;
-import io.mailraft.queue.submit.MessageSubmission;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -79,7 +78,7 @@ public final class QuotaClient implements AutoCloseable {
     }
   }
 
-  /** See {@link MessageSubmission#charge}. */
+  /** See {@link io.mailraft.queue.QueueAdmission#charge}. */
   public QuotaReservation take(String account, Set<String> senderDomains, int recipients)
       throws QueueException {
     if (senderDomains.size() > SENDER_DOMAINS_MAX && !quotas.get().senderDomains().isEmpty()) {
@@ -101,7 +100,7 @@ public final class QuotaClient implements AutoCloseable {
     }
   }
 
-  /** See {@link io.mailraft.queue.Queue#chargeHighPriority}. */
+  /** See {@link io.mailraft.queue.QueueAdmission#chargeHighPriority}. */
   public Optional<String> takeHighPriority(String account, int recipients) {
     try {
       var _ =

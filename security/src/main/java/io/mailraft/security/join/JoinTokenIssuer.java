@@ -3,7 +3,7 @@ package io.mailraft.security.join;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.admin.CreateJoinTokenResponse;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.auth.PeerCertificates;
@@ -31,7 +31,7 @@ public final class JoinTokenIssuer {
 
   private final String node;
   private final String cluster;
-  private final Queue queue;
+  private final ClusterMembership queue;
   private final ClusterAuthority authority;
   private final CertificateRenewal certificate;
   private final JoinTokens tokens;
@@ -47,7 +47,7 @@ public final class JoinTokenIssuer {
   public JoinTokenIssuer(
       String node,
       String cluster,
-      Queue queue,
+      ClusterMembership queue,
       ClusterAuthority authority,
       CertificateRenewal certificate,
       JoinTokens tokens,

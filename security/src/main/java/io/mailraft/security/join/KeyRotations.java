@@ -6,7 +6,7 @@ import io.mailraft.api.secrets.RotationStep;
 import io.mailraft.api.secrets.StoredRotation;
 import io.mailraft.api.secrets.StoredRotationReport;
 import io.mailraft.config.node.PeerCertificateFiles;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -26,13 +26,16 @@ import java.util.UUID;
 /** Start and progress of rotations of the keys, for operators. Thread-safe. */
 public final class KeyRotations {
   private final Path dataDirectory;
-  private final Queue queue;
+  private final ClusterMembership queue;
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
   private final RotationStore store;
 
   public KeyRotations(
-      Path dataDirectory, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
+      Path dataDirectory,
+      ClusterMembership queue,
+      SecretsKey secretsKey,
+      SecretsKeyAgreement agreement) {
     this.dataDirectory = dataDirectory;
     this.queue = queue;
     this.secretsKey = secretsKey;

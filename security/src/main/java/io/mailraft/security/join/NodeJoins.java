@@ -4,7 +4,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.route.SystemSource;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.runtime.task.PeriodicTasks;
@@ -22,7 +22,7 @@ public final class NodeJoins {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final MailraftConfig config;
-  private final Queue queue;
+  private final ClusterMembership queue;
   private final SecretsKey secretsKey;
   private final ClusterAuthority authority;
   private final JoinTokens tokens;
@@ -35,7 +35,10 @@ public final class NodeJoins {
   private volatile long flushedAuthorityRevision;
 
   public NodeJoins(
-      MailraftConfig config, Queue queue, SecretsKey secretsKey, SecretsKeyAgreement agreement) {
+      MailraftConfig config,
+      ClusterMembership queue,
+      SecretsKey secretsKey,
+      SecretsKeyAgreement agreement) {
     this.config = config;
     this.queue = queue;
     this.secretsKey = secretsKey;

@@ -3,7 +3,7 @@ package io.mailraft.security.join;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.RotationStep;
 import io.mailraft.api.secrets.StoredRotation;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.security.secrets.SealedEntries;
@@ -32,7 +32,7 @@ public final class RotationLeader {
   private static final Logger LOG = LoggerFactory.getLogger(RotationLeader.class);
 
   private final String cluster;
-  private final Queue queue;
+  private final ClusterMembership queue;
   private final SecretsKey secretsKey;
   private final ClusterAuthority authority;
   private final JoinTokens tokens;
@@ -43,7 +43,7 @@ public final class RotationLeader {
    */
   public RotationLeader(
       String cluster,
-      Queue queue,
+      ClusterMembership queue,
       SecretsKey secretsKey,
       ClusterAuthority authority,
       JoinTokens tokens) {

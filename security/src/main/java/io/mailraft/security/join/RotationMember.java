@@ -3,7 +3,7 @@ package io.mailraft.security.join;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.secrets.StoredRotation;
 import io.mailraft.api.secrets.StoredRotationReport;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.security.secrets.SecretsKey;
@@ -32,7 +32,7 @@ public final class RotationMember {
 
   private final String node;
   private final Path directory;
-  private final Queue queue;
+  private final ClusterMembership queue;
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
   private final CertificateRenewal certificate;
@@ -44,7 +44,7 @@ public final class RotationMember {
   public RotationMember(
       String node,
       Path dataDirectory,
-      Queue queue,
+      ClusterMembership queue,
       SecretsKey secretsKey,
       SecretsKeyAgreement agreement,
       CertificateRenewal certificate) {

@@ -10,7 +10,7 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
-import io.mailraft.queue.Queue;
+import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OpenMessage;
@@ -44,7 +44,7 @@ public final class QueueAccess {
   private static final int FREE_RETRIES = 3;
   private static final Duration RETRY_INTERVAL = Duration.ofMinutes(15);
 
-  private final Queue queue;
+  private final QueueMessages queue;
   private final HttpConfig listener;
   private final BooleanSupplier accounts;
   private final CursorCipher cursors;
@@ -54,7 +54,7 @@ public final class QueueAccess {
    * @param listener settings with the rights of clients without an account
    * @param accounts returns whether a users file is set, or a hook checks logins
    */
-  public QueueAccess(Queue queue, HttpConfig listener, BooleanSupplier accounts) {
+  public QueueAccess(QueueMessages queue, HttpConfig listener, BooleanSupplier accounts) {
     this.queue = queue;
     this.listener = listener;
     this.accounts = accounts;

@@ -1,0 +1,45 @@
+package io.mailraft.queue;
+
+import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.operation.ClusterMembers;
+import io.mailraft.queue.operation.Drains;
+import io.mailraft.queue.raft.auth.NodeAdmission;
+import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.queue.recovery.BackupRestorer;
+import java.util.Optional;
+
+/** Members of the cluster, their certificates, and the admission of new nodes. Thread-safe. */
+public interface ClusterMembership extends ClusterControl {
+  /** Returns the replicated list of the members of the cluster. */
+  ClusterMembers members();
+
+  /** Returns the drains of nodes. */
+  Drains drains();
+
+  /** Returns the address on which this process listens for other nodes. */
+  HostPort address();
+
+  /** Accepts requests of new nodes from now on. */
+  void admit(NodeAdmission admission);
+
+  /** Returns the certificates for connections between nodes; empty without TLS. */
+  Optional<PeerCertificates> peerCertificates();
+
+  /** Returns the highest format level of the logs of this node. */
+  int formatLevel();
+
+  /**
+   * Returns the nodes, with their versions, that are too old for the newest format level; empty if
+   * there are none.
+   */
+  String olderNodes();
+
+  /**
+   * Writes the applied state of the control group to disk. After a crash, this node can then read
+   * that state before the cluster has a leader. Waits for the disk.
+   */
+  void flushControlGroup();
+
+  /** Returns the restore of this cluster from a backup. */
+  BackupRestorer restorer();
+}
