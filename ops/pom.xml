@@ -120,6 +120,21 @@
               <outputDirectory>${project.build.directory}/mailraft/lib</outputDirectory>
             </configuration>
           </execution>
+          <!-- Commands start faster without the large libraries of nodes. ModuleRulesTest checks that they need none of them. -->
+          <execution>
+            <id>commands</id>
+            <phase>package</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <excludeGroupIds>com.github.ben-manes,com.github.luben,com.linecorp,com.nimbusds,commons-io,io.micrometer,io.netty,io.prometheus,net.bytebuddy,org.apache,org.bouncycastle,org.mozilla,org.rocksdb,org.webjars,software.amazon</excludeGroupIds>
+              <excludeArtifactIds>mailraft-admin,mailraft-delivery,mailraft-feedback,mailraft-ingress,mailraft-mail,mailraft-node,mailraft-patched-ratis,mailraft-policy,mailraft-queue-raft,mailraft-security</excludeArtifactIds>
+              <prefix>LIB</prefix>
+              <outputFile>${project.build.directory}/mailraft/lib/commands.classpath</outputFile>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>

@@ -41,13 +41,16 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -59,43 +62,63 @@ import picocli.CommandLine.UnmatchedArgumentException;
     subcommands = {
       InitCommand.class,
       NodeCommand.class,
+      DemoCommand.class,
       StatusCommand.class,
       TopCommand.class,
       StatsCommand.class,
-      RouteCommand.class,
-      WhyCommand.class,
-      QueueCommand.class,
-      MessageCommand.class,
-      CheckCommand.class,
-      ProbeCommand.class,
-      SendCommand.class,
-      TraceCommand.class,
+      ConfigCommand.class,
       SuspendCommand.class,
       ResumeCommand.class,
       QuotaCommand.class,
       SuppressionCommand.class,
       AccountCommand.class,
       AuditCommand.class,
-      ConfigCommand.class,
+      ShardsCommand.class,
+      VerifyStateCommand.class,
+      BackupCommand.class,
+      RestoreCommand.class,
       DkimCommand.class,
       SecretCommand.class,
       WebhookCommand.class,
+      QueueCommand.class,
+      WhyCommand.class,
+      RouteCommand.class,
+      ProbeCommand.class,
+      SendCommand.class,
+      TraceCommand.class,
+      CheckCommand.class,
+      MessageCommand.class,
       EventsCommand.class,
       LogCommand.class,
-      BackupCommand.class,
-      RestoreCommand.class,
-      ShardsCommand.class,
-      VerifyStateCommand.class,
-      CompletionCommand.class,
-      DemoCommand.class
+      CompletionCommand.class
     },
-    footer = {"", "\"mailraft start\" runs a node, see \"mailraft start --help\"."})
+    footer =
+        """
+
+        "mailraft help COMMAND" shows the options of a command.
+
+        Commands find their node by --server HOST:PORT, by its settings (-c FILE or
+        -d DIR), by MAILRAFT_SERVER, or by MAILRAFT_SETTINGS, in this order. The
+        default is 127.0.0.1:9090.
+
+        Environment:
+          JAVA_HOME             JDK 25 or later; by default one below /usr/lib/jvm
+          MAILRAFT_SERVER       admin address of the node that commands connect to
+          MAILRAFT_SETTINGS     settings of a node, for commands without -c and -d
+          MAILRAFT_CONFIG_...   single settings, such as MAILRAFT_CONFIG_NODE_DATADIR
+          MAILRAFT_JAVA_OPTS    further JVM options, such as -Xmx2g
+          MAILRAFT_TOKEN_FILE   file with the token of the node's admin port
+          MAILRAFT_BACKUP_PASSPHRASE
+                                passphrase that encrypts backups
+          MAILRAFT_BUILD=no     in a source tree: do not build after a change
+          MAILRAFT_BUILD=aot    in a source tree: add the caches for faster starts
+          MAILRAFT_CLASSPATH    run these classes, and build nothing\
+        """)
 public final class Main {
 
-  private static final Map<String, String> OTHER_COMMANDS =
-      Map.of(
-          "start", "Runs a node.",
-          "help", "Shows the help of a command.");
+  /** Headings in the list of commands, by the first command below them. */
+  private static final Map<String, String> HEADINGS =
+      Map.of("start", "Nodes", "status", "Cluster", "queue", "Mail", "completion", "Shell");
 
   private static final String LOG_CONFIG = "logback.configurationFile";
 
@@ -171,13 +194,35 @@ public final class Main {
     }
     CommandLine line = new CommandLine(new Main());
     // The script runs these commands itself. They are listed here for help and suggestions.
-    OTHER_COMMANDS.forEach(
-        (other, text) -> {
-          CommandSpec described = CommandSpec.create();
-          described.usageMessage().description(text);
-          line.addSubcommand(other, described);
-        });
+    line.addSubcommand("start", described("Runs a node."));
+    line.addSubcommand("help", described("Shows the help of a command."));
+    line.getCommandSpec().usageMessage().commandListHeading("");
+    line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Main::commandList);
     return line;
+  }
+
+  private static CommandSpec described(String text) {
+    CommandSpec command = CommandSpec.create();
+    command.usageMessage().description(text);
+    return command;
+  }
+
+  /** Lists each command with the first sentence of its description. */
+  private static String commandList(CommandLine.Help help) {
+    SequencedMap<String, CommandLine.Help> commands = new LinkedHashMap<>(help.subcommands());
+    commands.putFirst("start", commands.get("start"));
+    StringBuilder list = new StringBuilder();
+    commands.forEach(
+        (name, command) -> {
+          if (HEADINGS.containsKey(name)) {
+            list.append('\n').append(HEADINGS.get(name)).append(":\n");
+          }
+          String text = command.commandSpec().usageMessage().description()[0];
+          int end = text.contains(". ") ? text.indexOf(". ") + 1 : text.length();
+          list.append(
+              help.createTextTable(Map.of("%-12s".formatted(name), text.substring(0, end))));
+        });
+    return list.toString();
   }
 
   private static int explain(Exception error, CommandLine line, CommandLine.ParseResult parsed) {

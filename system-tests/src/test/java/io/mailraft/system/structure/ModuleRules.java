@@ -93,13 +93,14 @@ final class ModuleRules {
           new LibraryOwner(
               "config", "org.snakeyaml..", "YAML is parsed in one place, with limits"));
 
-  /** Packages of libraries that the script {@code mailraft} omits for commands. */
+  /** Packages of libraries that ops/pom.xml omits for commands. */
   private static final String[] NODE_LIBRARIES = {
     "com.amazon..",
     "com.github.benmanes..",
     "com.linecorp..",
     "com.nimbusds..",
     "io.micrometer..",
+    "io.netty..",
     "io.prometheus..",
     "net.bytebuddy..",
     "org.apache.commons.io..",
