@@ -65,6 +65,7 @@ import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.memory.HeapShare;
+import io.mailraft.runtime.memory.HeapTrimmer;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.runtime.tls.HttpClients;
@@ -349,6 +350,7 @@ public final class Node implements AutoCloseable {
     RetryAdapter.follow(queue.entries(), delivery);
     watchdog.start();
     shedder.start();
+    background.every("heap-trim", Duration.ofSeconds(1), new HeapTrimmer()::trim);
     security.joins().renewCertificate(background);
     policy.access().start();
     clusterLog.start(background);

@@ -91,7 +91,7 @@ public final class LoneQueue {
                 TIMEOUT,
                 Duration.ofHours(1),
                 64 << 20,
-                32 << 20,
+                Optional.of(32L << 20),
                 1 << 20,
                 new TimelineConfig(Duration.ofDays(7), 64 << 20)),
             ReceiverSettings.BUILT_IN,

@@ -209,7 +209,7 @@ public final class QueueCluster implements AutoCloseable {
             uploadTimeout,
             Duration.ofHours(1),
             snapshotLogBytes,
-            32 << 20,
+            Optional.of(32L << 20),
             1 << 20,
             new TimelineConfig(Duration.ofDays(7), 64 << 20)),
         ReceiverSettings.BUILT_IN.with(ReceiverKey.EXPIRE_AFTER, expireAfter),

@@ -1,6 +1,7 @@
 package io.mailraft.config.node;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Limits of the replicated queue on one node.
@@ -10,7 +11,8 @@ import java.time.Duration;
  * @param uploadTimeout idle time after which the chunks of an unfinished upload are deleted
  * @param rememberEnded time for which the id of a message is kept after its final state
  * @param snapshotLogBytes bytes of log after which a group takes a snapshot
- * @param memoryBytes RocksDB cache and write buffers of all groups together, in bytes
+ * @param memoryBytes RocksDB cache and write buffers of all groups together, in bytes; by default
+ *     it follows the heap
  * @param minFreeBytes free disk space below which no mail is accepted
  * @param timeline retention of timelines
  */
@@ -19,6 +21,6 @@ public record QueueConfig(
     Duration uploadTimeout,
     Duration rememberEnded,
     long snapshotLogBytes,
-    long memoryBytes,
+    Optional<Long> memoryBytes,
     long minFreeBytes,
     TimelineConfig timeline) {}

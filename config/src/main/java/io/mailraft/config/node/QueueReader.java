@@ -19,7 +19,7 @@ public final class QueueReader {
             section.duration("uploadTimeout", Duration.ofMinutes(15), MIN, Duration.ofDays(1)),
             section.duration("rememberEnded", Duration.ofHours(1), MIN, Duration.ofDays(30)),
             section.size("snapshotLogBytes", 256 * MIB, MIB, TIB),
-            section.size("memoryBytes", 64 * MIB, 8 * MIB, TIB),
+            section.size("memoryBytes", 8 * MIB, TIB),
             section.size("minFreeBytes", 256 * MIB, MIB, TIB),
             timeline(section.section("timeline")));
     if (section.isValid("rememberEnded")

@@ -411,18 +411,21 @@ public final class YamlSection {
 
   /** Returns a number of bytes within a range. */
   public long size(String key, long fallback, long min, long max) {
-    return value(
-        key,
-        fallback,
-        ByteSizes::format,
-        text -> {
-          long bytes = ByteSizes.parse(text);
-          if (bytes < min || bytes > max) {
-            throw new IllegalArgumentException(
-                text + " is not in " + ByteSizes.format(min) + " to " + ByteSizes.format(max));
-          }
-          return bytes;
-        });
+    return value(key, fallback, ByteSizes::format, text -> parseSize(text, min, max));
+  }
+
+  /** Like {@link #size(String, long, long, long)}, for a size without a fixed default. */
+  public Optional<Long> size(String key, long min, long max) {
+    return value(key, text -> parseSize(text, min, max));
+  }
+
+  private static long parseSize(String text, long min, long max) {
+    long bytes = ByteSizes.parse(text);
+    if (bytes < min || bytes > max) {
+      throw new IllegalArgumentException(
+          text + " is not in " + ByteSizes.format(min) + " to " + ByteSizes.format(max));
+    }
+    return bytes;
   }
 
   /** Returns a duration within a range. */

@@ -194,7 +194,7 @@ final class ConfigDefaultsTest {
     assertThat(queue.uploadTimeout()).isEqualTo(Duration.ofMinutes(15));
     assertThat(queue.rememberEnded()).isEqualTo(Duration.ofHours(1));
     assertThat(queue.snapshotLogBytes()).isEqualTo(268_435_456L);
-    assertThat(queue.memoryBytes()).isEqualTo(67_108_864L);
+    assertThat(queue.memoryBytes()).isEmpty();
     assertThat(queue.minFreeBytes()).isEqualTo(268_435_456L);
     assertThat(queue.timeline().keep()).isEqualTo(Duration.ofDays(7));
     assertThat(queue.timeline().maxBytes()).isEqualTo(1_073_741_824L);

@@ -242,7 +242,7 @@ final class ConfigMappingTest {
                 Duration.ofSeconds(11),
                 Duration.ofSeconds(12),
                 13L << 20,
-                14L << 20,
+                Optional.of(14L << 20),
                 15_000_000L,
                 new TimelineConfig(Duration.ofDays(3), 16L << 20)));
     assertThat(config.log())

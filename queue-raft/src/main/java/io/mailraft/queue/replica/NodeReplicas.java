@@ -53,6 +53,7 @@ import io.mailraft.queue.raft.member.StorageReplacement;
 import io.mailraft.queue.remote.RemoteGroup;
 import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
@@ -616,7 +617,7 @@ public final class NodeReplicas implements AutoCloseable {
         cluster.tls(),
         cluster.secretFile(),
         settings.queue().snapshotLogBytes(),
-        settings.queue().memoryBytes(),
+        settings.queue().memoryBytes().orElse(RocksMemory.DEFAULT_BYTES),
         clock);
   }
 

@@ -1,5 +1,6 @@
 package io.mailraft.queue.store;
 
+import io.mailraft.runtime.memory.HeapShare;
 import org.rocksdb.Cache;
 import org.rocksdb.Env;
 import org.rocksdb.LRUCache;
@@ -16,6 +17,9 @@ import org.rocksdb.WriteBufferManager;
 public final class RocksMemory implements AutoCloseable {
   /** Minimum budget for databases. */
   public static final long BYTES_MIN = 4L << 20;
+
+  /** Default budget. Like the heap, it follows the machine. */
+  public static final long DEFAULT_BYTES = Math.clamp(HeapShare.heapBytes() / 8, 32 << 20, 1 << 30);
 
   /** Flush threads of the process. All databases of a process share the thread pools of RocksDB. */
   private static final int FLUSH_THREADS = 1;

@@ -18,8 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,8 +28,6 @@ import picocli.CommandLine;
 /** The script {@code mailraft}. */
 class ScriptTest {
   private static final Path SCRIPT = Path.of(System.getProperty("mailraft.root"), "mailraft");
-
-  private static final Pattern MAX_HEAP = Pattern.compile("MaxHeapSize += ([0-9]+) ");
 
   @TempDir private Path directory;
 
@@ -329,16 +325,58 @@ class ScriptTest {
         .hasToString("%1$s/mailraft-ops-1.jar:%1$s/a.jar:%1$s/b.jar".formatted(lib));
   }
 
-  @Test
-  void a_node_has_at_most_512_mib_of_heap_unless_the_operator_sets_it() throws Exception {
-    String print = "-XX:+PrintFlagsFinal";
-    CommandResult result = script(Map.of("MAILRAFT_JAVA_OPTS", print), "start", "--help");
-    assertThat(result.code()).as(result.err()).isZero();
-    Matcher heap = MAX_HEAP.matcher(result.out());
-    assertThat(heap.find()).isTrue();
-    assertThat(Long.parseLong(heap.group(1))).isBetween(32L << 20, 512L << 20);
-    assertThat(script(Map.of("MAILRAFT_JAVA_OPTS", print + " -Xmx600m"), "start", "--help").out())
-        .containsPattern("MaxHeapSize += 629145600 ");
+  @ParameterizedTest
+  @CsvSource({
+    "-Xmx0600m, 629145600, Serial",
+    "-Xmx1G -Xmx2g, 2147483648, G1",
+    "-Xmx1g -XX:+UseSerialGC, 1073741824, Serial"
+  })
+  void the_heap_of_the_operator_selects_the_collector(String options, long bytes, String collector)
+      throws Exception {
+    assertThat(
+            script(
+                    Map.of("MAILRAFT_JAVA_OPTS", options + " -XX:+PrintCommandLineFlags"),
+                    "start",
+                    "--help")
+                .out())
+        .contains("MaxHeapSize=" + bytes + " ", "+Use" + collector + "GC");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "max, max, 8192, G1",
+    "max, 400000, 1024, G1",
+    "max, 25000, 512, Serial",
+    "2147483648, max, 512, Serial",
+    "536870912, max, 160, Serial"
+  })
+  @Needs({Prerequisite.ROOT, Prerequisite.SHELL})
+  void the_defaults_follow_a_large_machine_and_its_control_groups(
+      String memory, String cpu, long mib, String collector) throws Exception {
+    String largeMachine =
+        """
+        echo "MemTotal: 134217728 kB" >meminfo && mount --bind meminfo /proc/meminfo &&
+        mount -t tmpfs tmpfs /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory || exit
+        for group in /sys/fs/cgroup /sys/fs/cgroup/memory; do
+          echo "$1" >$group/memory.max; echo "$2 100000" >$group/cpu.max
+        done
+        echo "echo 32" >nproc && chmod +x nproc
+        PATH="$PWD:$PATH" exec "$0" start --help
+        """;
+    CommandResult result =
+        run(
+            Map.of("MAILRAFT_JAVA_OPTS", "-XX:+PrintCommandLineFlags"),
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            largeMachine,
+            SCRIPT.toString(),
+            memory,
+            cpu);
+    assertThat(result.out())
+        .as(result.err())
+        .contains("MaxHeapSize=" + (mib << 20) + " ", "+Use" + collector + "GC");
   }
 
   @Test
