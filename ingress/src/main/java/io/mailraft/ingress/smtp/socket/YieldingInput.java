@@ -13,6 +13,9 @@ import java.io.InputStream;
  * This stream is below TLS, so it also covers records without content, such as key updates.
  */
 final class YieldingInput extends FilterInputStream {
+  /** A slower read has waited for the client, so other threads have had their turn. */
+  private static final long WAITED_NANOS = 500_000;
+
   private final Turn turn = new Turn();
 
   YieldingInput(InputStream in) {
@@ -29,7 +32,11 @@ final class YieldingInput extends FilterInputStream {
   @Override
   public int read(byte[] target, int offset, int count) throws IOException {
     pauseAfterTurn();
+    long start = System.nanoTime();
     int received = in.read(target, offset, count);
+    if (System.nanoTime() - start > WAITED_NANOS) {
+      turn.restart();
+    }
     turn.count(received);
     return received;
   }
