@@ -35,7 +35,11 @@ final class SignatureCache {
       List<SigningKey> keys, AtomicBoolean claimed, CompletableFuture<byte[]> fields) {}
 
   private final Cache<String, Entry> entries =
-      Caffeine.newBuilder().maximumSize(ENTRIES_MAX).expireAfterWrite(KEPT).build();
+      Caffeine.newBuilder()
+          .maximumSize(ENTRIES_MAX)
+          .expireAfterWrite(KEPT)
+          .executor(Runnable::run)
+          .build();
 
   /**
    * Returns the signature fields of a message.

@@ -111,12 +111,25 @@ public final class SigningContentConverter implements ContentConverter {
     BodyProperties body = claim.message().body();
     StoredMessage stored = StoredMessage.open(contents.open(claim.messageId()), permit);
     try {
+      if (!(body.eightBit() && !eightBitMime) && !body.longLines()) {
+        // Usual mail changes its thread only once, because its body need not be read for signing.
+        return work.run(
+            claim,
+            "signing",
+            () ->
+                sign(
+                    plan(claim, body, stored, eightBitMime, permit),
+                    contents,
+                    claim,
+                    permit,
+                    ContentWork.UNRECORDED));
+      }
       Plan plan =
           work.run(
               claim,
               "processing of the header",
               () -> plan(claim, body, stored, eightBitMime, permit));
-      return sign(plan, contents, claim, permit);
+      return sign(plan, contents, claim, permit, work);
     } catch (IOException | RuntimeException e) {
       stored.close();
       throw e;
@@ -166,7 +179,11 @@ public final class SigningContentConverter implements ContentConverter {
   }
 
   private Converted sign(
-      Plan plan, MessageContentReader contents, Claim claim, LargeHeaderPermit permit)
+      Plan plan,
+      MessageContentReader contents,
+      Claim claim,
+      LargeHeaderPermit permit,
+      ContentWork signer)
       throws IOException {
     Form form = plan.form();
     SigningKeySelector.Selection selection = plan.selection();
@@ -179,7 +196,7 @@ public final class SigningContentConverter implements ContentConverter {
             : signatures.get(
                 form.cacheKey() + claim.message().addedHeader(),
                 keys,
-                () -> signatureFields(form, keys, contents, claim, permit));
+                () -> signatureFields(form, keys, contents, claim, permit, signer));
     (keys.isEmpty() ? unsigned : signed).increment();
     String signature =
         keys.isEmpty()
@@ -197,13 +214,14 @@ public final class SigningContentConverter implements ContentConverter {
       List<SigningKey> keys,
       MessageContentReader contents,
       Claim claim,
-      LargeHeaderPermit permit)
+      LargeHeaderPermit permit,
+      ContentWork signer)
       throws IOException {
     String hash =
         form.conversion().isEmpty()
             ? form.bodyHash()
             : convertedHash(claim, form.conversion().get(), contents, permit);
-    return work.run(claim, "signing", () -> signatureFields(form, hash, keys));
+    return signer.run(claim, "signing", () -> signatureFields(form, hash, keys));
   }
 
   private byte[] signatureFields(Form form, String hash, List<SigningKey> keys) throws IOException {

@@ -2,10 +2,14 @@ package io.mailraft.queue.model;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 
 /**
  * Part of the content of a message, in the form in which it is replicated and stored. The accepting
@@ -24,6 +28,29 @@ public record Chunk(ByteString bytes, boolean compressed) {
 
   private static final int LEVEL = 1;
 
+  /** Idle codecs. A new one queries the processor, which is slow in a virtual machine. */
+  private static final BlockingQueue<Codec> CODECS =
+      new ArrayBlockingQueue<>(Runtime.getRuntime().availableProcessors() + 1);
+
+  /** Native contexts and a buffer, for one thread at a time. */
+  private static final class Codec implements AutoCloseable {
+    final ZstdCompressCtx compressor = new ZstdCompressCtx().setLevel(LEVEL).setChecksum(true);
+    final ZstdDecompressCtx decompressor = new ZstdDecompressCtx();
+    final byte[] frame = new byte[Math.toIntExact(Zstd.compressBound(BYTES_MAX))];
+
+    static Codec take() {
+      return Objects.requireNonNullElseGet(CODECS.poll(), Codec::new);
+    }
+
+    @Override
+    public void close() {
+      if (!CODECS.offer(this)) {
+        compressor.close();
+        decompressor.close();
+      }
+    }
+  }
+
   /**
    * Returns the chunk for some content. It is compressed if that saves at least a tenth.
    *
@@ -32,11 +59,10 @@ public record Chunk(ByteString bytes, boolean compressed) {
    */
   public static Chunk of(byte[] buffer, int length) {
     if (length >= COMPRESSED_FROM_BYTES) {
-      byte[] frame = new byte[Math.toIntExact(Zstd.compressBound(length))];
-      try (ZstdCompressCtx context = new ZstdCompressCtx().setLevel(LEVEL).setChecksum(true)) {
-        int size = context.compressByteArray(frame, 0, frame.length, buffer, 0, length);
+      try (Codec codec = Codec.take()) {
+        byte[] frame = codec.frame;
+        int size = codec.compressor.compressByteArray(frame, 0, frame.length, buffer, 0, length);
         if (size <= length - length / 10) {
-          // A copy, because the limits of the heap count only the size of a record (I9).
           return new Chunk(ByteString.copyFrom(frame, 0, size), true);
         }
       }
@@ -54,8 +80,8 @@ public record Chunk(ByteString bytes, boolean compressed) {
     if (size <= 0 || size > BYTES_MAX) {
       return Optional.empty();
     }
-    try {
-      return Optional.of(Zstd.decompress(stored, (int) size));
+    try (Codec codec = Codec.take()) {
+      return Optional.of(codec.decompressor.decompress(stored, (int) size));
     } catch (ZstdException _) {
       return Optional.empty();
     }
