@@ -59,9 +59,9 @@ final class PoolAndThrottleRefusalTest {
         "pool: [{address: 192.0.2.1, weight: 1.5}]|pool[0].weight: '1.5' is not a whole number;"
             + " expected 1 to 1000",
         "pool: [{address: 192.0.2.1, name: a b}]|pool[0].name: 'a b' is not a host name, like"
-            + " a.mx.example",
+            + " mx.example.com",
         "pool: [{address: 192.0.2.1, name: 192.0.2.1}]|pool[0].name: '192.0.2.1' is not a host"
-            + " name, like a.mx.example",
+            + " name, like mx.example.com",
         "pool: [{address: 192.0.2.1, helo: a.example}]|pool[0].helo: unknown key; known here:"
             + " address, node, name, weight, warmup, publicAddress, proxy",
         "pool: [{address: 192.0.2.1, name: a.example, proxy: {}}]|pool[0].proxy: needs either socks5 or haproxy, like { socks5: proxy.example.com:1080 }",

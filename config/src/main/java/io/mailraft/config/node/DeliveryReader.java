@@ -29,7 +29,7 @@ public final class DeliveryReader {
   public static DeliveryConfig delivery(YamlSection section) {
     DeliveryConfig delivery =
         new DeliveryConfig(
-            section.value("helo", DeliveryReader::helo),
+            section.value("helo", HostNames::parse),
             ReceiverSettings.read(section, ReceiverKey.OF_NODE),
             section.list("refusedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
             section.value("authorities", ClusterReader::readableFile));
@@ -61,14 +61,6 @@ public final class DeliveryReader {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text)
               + " is not a DS record, like 'example. DS 20326 8 2 E06D...'");
-    }
-    return text;
-  }
-
-  private static String helo(String text) {
-    if (!HostNames.isName(text)) {
-      throw new IllegalArgumentException(
-          ConfigProblems.quoted(text) + " is not a host name, like mx.example.com");
     }
     return text;
   }

@@ -88,7 +88,7 @@ public final class ListenerReader {
     boolean implicit = tlsSection.flag("implicit", false);
     boolean legacy = tlsSection.flag("legacy", false);
     tlsSection.end();
-    String hostname = section.value("hostname", LocalHostName.get(), ListenerReader::hostname);
+    String hostname = section.value("hostname", LocalHostName.get(), HostNames::parse);
     SmtpConfig listener =
         new SmtpConfig(
             section.value("name", "feeder", ListenerReader::name),
@@ -140,7 +140,7 @@ public final class ListenerReader {
     YamlSection tlsSection = section.section("tls");
     Optional<ListenerCertificate> tls = AccessReader.tls(section, tlsSection);
     tlsSection.end();
-    String hostname = section.value("hostname", LocalHostName.get(), ListenerReader::hostname);
+    String hostname = section.value("hostname", LocalHostName.get(), HostNames::parse);
     SmtpConfig listener =
         new SmtpConfig(
             SmtpConfig.REPORTS,
@@ -236,7 +236,7 @@ public final class ListenerReader {
     Set<String> names = new HashSet<>();
     names.add(LocalHostName.get());
     smtp.forEach(listener -> names.add(listener.hostname()));
-    names.addAll(section.list("names", List.of(), NAMES_MAX, ListenerReader::hostname));
+    names.addAll(section.list("names", List.of(), NAMES_MAX, HostNames::parse));
     return names.stream().map(AsciiCase::lower).collect(Collectors.toSet());
   }
 
@@ -292,14 +292,6 @@ public final class ListenerReader {
     if (!NAME.matcher(text).matches()) {
       throw new IllegalArgumentException(
           ConfigProblems.quoted(text) + " is not a name of 1 to 63 characters (a-z, 0-9, -, _)");
-    }
-    return text;
-  }
-
-  private static String hostname(String text) {
-    if (!HostNames.isName(text)) {
-      throw new IllegalArgumentException(
-          ConfigProblems.quoted(text) + " is not a host name, like mx.example.com");
     }
     return text;
   }

@@ -2,6 +2,7 @@ package io.mailraft.config.value;
 
 import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
+import io.mailraft.config.problem.ConfigProblems;
 import java.net.InetAddress;
 import java.util.Optional;
 
@@ -43,6 +44,15 @@ public final class HostNames {
             .allMatch(
                 label -> LABEL.matches(label) && !label.startsWith("-") && !label.endsWith("-"))
         && !NUMBER.matches(text.substring(text.lastIndexOf('.') + 1));
+  }
+
+  /** Returns the text; throws {@link IllegalArgumentException} if it is no host name. */
+  public static String parse(String text) {
+    if (!isName(text)) {
+      throw new IllegalArgumentException(
+          ConfigProblems.quoted(text) + " is not a host name, like mx.example.com");
+    }
+    return text;
   }
 
   /** Returns whether the text is a host name or an address literal. */

@@ -122,7 +122,7 @@ final class PoolReader {
     if (section.has(ADDRESS) && section.has(NODE)) {
       section.refuse(NODE, "a source has either an address or a node; remove one of them");
     }
-    Optional<String> name = section.value("name", PoolReader::name);
+    Optional<String> name = section.value("name", HostNames::parse);
     int weight = section.integer("weight", WEIGHT, 1, WEIGHT_MAX);
     Optional<WarmUp> warmUp = warmUp(section);
     Optional<InetAddress> publicAddress = section.value("publicAddress", PoolReader::address);
@@ -205,14 +205,6 @@ final class PoolReader {
           text + " is not a usable source address; give an address of a node");
     }
     return address;
-  }
-
-  private static String name(String text) {
-    if (!HostNames.isName(text)) {
-      throw new IllegalArgumentException(
-          ConfigProblems.quoted(text) + " is not a host name, like a.mx.example");
-    }
-    return text;
   }
 
   private static Optional<WarmUp> warmUp(YamlSection source) {

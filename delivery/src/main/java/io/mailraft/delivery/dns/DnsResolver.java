@@ -6,6 +6,7 @@ import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.cache.HeapCaches;
 import io.mailraft.runtime.memory.HeapShare;
+import io.mailraft.runtime.task.Failures;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -452,10 +453,7 @@ public final class DnsResolver {
   }
 
   private static Answer failed(Question question, Throwable thrown) {
-    Throwable cause =
-        thrown instanceof CompletionException && thrown.getCause() != null
-            ? thrown.getCause()
-            : thrown;
+    Throwable cause = Failures.unwrap(thrown);
     return switch (cause) {
       case NoSuchDomainException e -> new Answer.NoName();
       case NoSuchRRSetException e -> new Answer.NoData();

@@ -7,6 +7,7 @@ import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.SecretReader;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.runtime.task.Failures;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -139,7 +140,7 @@ public final class ProxyClient {
                   if (thrown == null) {
                     connected.setSuccess();
                   } else {
-                    onConnectFailed(connected, unwrap(thrown));
+                    onConnectFailed(connected, Failures.unwrap(thrown));
                   }
                 });
     return connected;
@@ -245,19 +246,13 @@ public final class ProxyClient {
   }
 
   private ProxyException toFailure(Throwable thrown) {
-    if (unwrap(thrown) instanceof ProxyException known) {
+    if (Failures.unwrap(thrown) instanceof ProxyException known) {
       return known;
     }
     if (!context.loops().isShuttingDown()) {
       LOG.error("check failed with an internal error proxy=\"{}\"", proxy, thrown);
     }
     return new ProxyException(proxy, "internal error of this node");
-  }
-
-  private static Throwable unwrap(Throwable thrown) {
-    return thrown instanceof CompletionException && thrown.getCause() != null
-        ? thrown.getCause()
-        : thrown;
   }
 
   private CompletableFuture<Access> access() {
@@ -307,7 +302,8 @@ public final class ProxyClient {
         .handle(
             (secret, thrown) -> {
               if (thrown != null) {
-                throw failed("secret " + login.secret() + " cannot be read: " + unwrap(thrown));
+                throw failed(
+                    "secret " + login.secret() + " cannot be read: " + Failures.unwrap(thrown));
               }
               String password =
                   octets(

@@ -9,11 +9,10 @@ import io.mailraft.delivery.tls.ClientCertificate;
 import io.mailraft.delivery.tls.TlsPolicy;
 import io.mailraft.delivery.tls.TlsPolicyResolver;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.task.Failures;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,12 +101,7 @@ sealed interface HostSecurity {
                               "4.7.8",
                               "No access token for the login at %s: %s"
                                   .formatted(
-                                      site.siteName(),
-                                      (failure instanceof CompletionException
-                                              ? Objects.requireNonNullElse(
-                                                  failure.getCause(), failure)
-                                              : failure)
-                                          .getMessage()))));
+                                      site.siteName(), Failures.unwrap(failure).getMessage()))));
     }
 
     private CompletableFuture<Optional<String>> read(String secret) {

@@ -2,8 +2,8 @@ package io.mailraft.delivery.tls;
 
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.runtime.tls.ChainLimits;
+import io.mailraft.runtime.tls.ServerTrustManager;
 import java.io.IOException;
-import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PublicKey;
@@ -25,7 +25,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * contain the whole certificate or key of an issuer (RFC 7671 5.2). From there the usual rules
  * apply, with dates and names.
  */
-final class TlsaTrustManager extends X509ExtendedTrustManager {
+final class TlsaTrustManager extends ServerTrustManager {
   private static final int NAMES_SHOWN_MAX = 3;
 
   /** Limit of the signatures that are verified with keys from the records (I13). */
@@ -141,40 +141,5 @@ final class TlsaTrustManager extends X509ExtendedTrustManager {
     } catch (GeneralSecurityException | IOException e) {
       throw new CertificateException("cannot use the trust anchor of the TLSA records", e);
     }
-  }
-
-  @Override
-  public X509Certificate[] getAcceptedIssuers() {
-    return new X509Certificate[0];
-  }
-
-  @Override
-  public void checkServerTrusted(X509Certificate[] chain, String authType)
-      throws CertificateException {
-    throw new CertificateException("the name of the host is missing");
-  }
-
-  @Override
-  public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
-      throws CertificateException {
-    throw new CertificateException("connections use an SSLEngine");
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String authType)
-      throws CertificateException {
-    throw new CertificateException("no server");
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
-      throws CertificateException {
-    throw new CertificateException("no server");
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-      throws CertificateException {
-    throw new CertificateException("no server");
   }
 }

@@ -3,18 +3,16 @@ package io.mailraft.feedback.report;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.hash.Hashing;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.model.MessageId;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.Predicate;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Local part of a return path that identifies a delivery: {@code bounce-ID-SEQ-DAY-MAC}. It has at
@@ -69,12 +67,6 @@ record ReturnPath(MessageId message, int seq, int lastDay) {
   }
 
   private static byte[] mac(String text, byte[] key) {
-    try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(key, "HmacSHA256"));
-      return Arrays.copyOf(mac.doFinal(text.getBytes(US_ASCII)), MAC_BYTES);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has HmacSHA256", e);
-    }
+    return Arrays.copyOf(Hashing.hmacSha256(key).hashString(text, US_ASCII).asBytes(), MAC_BYTES);
   }
 }

@@ -375,10 +375,6 @@ final class SmtpSession {
     }
   }
 
-  boolean finished() {
-    return finished;
-  }
-
   /** Sets the client's name after EHLO or HELO, and ends the transaction. */
   void greet(String name, boolean byEhlo) {
     reset();

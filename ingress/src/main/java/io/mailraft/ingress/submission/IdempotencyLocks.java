@@ -2,7 +2,6 @@ package io.mailraft.ingress.submission;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.model.RequestKey;
 import java.time.Duration;
 import java.util.Optional;
@@ -57,9 +56,7 @@ final class IdempotencyLocks {
           return () -> {};
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new QueueException(
-            Reason.STOPPING, "interrupted while waiting for a request with the same key", e);
+        throw QueueException.interrupted(e);
       }
     }
   }

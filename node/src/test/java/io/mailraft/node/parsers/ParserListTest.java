@@ -43,11 +43,11 @@ class ParserListTest {
   private static final Map<String, String> TRUSTED =
       Map.of(
           "files of the operator",
-          "ConfigLoader UserEntry PasswordHash ClientCertificate",
+          "ConfigLoader HostNames UserEntry PasswordHash ClientCertificate",
           "resources of the program",
           "Phrase ReplyRules AdminOpenApi",
           "rows that nodes have stored",
-          "Namespace EndedRow NotificationTable TimelineTable flow.Flow flow.Sender flow.Priority",
+          "Rows ShardReader Namespace EndedRow NotificationTable TimelineTable flow.Flow flow.Sender flow.Priority",
           "records that StateMachineFuzzTest covers",
           "QuotaCounter MemberList",
           "stored messages, which they pass to HeaderSectionEnd and HeaderFields",

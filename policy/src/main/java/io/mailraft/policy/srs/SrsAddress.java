@@ -2,8 +2,8 @@ package io.mailraft.policy.srs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.config.value.AsciiCase;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Addresses of the Sender Rewriting Scheme, in the form of libsrs2, Mail::SRS and postsrsd:
@@ -213,15 +211,8 @@ final class SrsAddress {
   }
 
   private static String hash(byte[] key, String... texts) {
-    try {
-      Mac mac = Mac.getInstance("HmacSHA1");
-      mac.init(new SecretKeySpec(key, "HmacSHA1"));
-      for (String text : texts) {
-        mac.update(AsciiCase.lower(text).getBytes(UTF_8));
-      }
-      return Base64.getEncoder().encodeToString(mac.doFinal()).substring(0, HASH_CHARS);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has HmacSHA1", e);
-    }
+    String text = AsciiCase.lower(String.join("", texts));
+    byte[] mac = Hashing.hmacSha1(key).hashString(text, UTF_8).asBytes();
+    return Base64.getEncoder().encodeToString(mac).substring(0, HASH_CHARS);
   }
 }

@@ -95,8 +95,7 @@ public final class QuotaClient implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new QueueException(Reason.BUSY, String.valueOf(e.getMessage()), e);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new QueueException(Reason.STOPPING, "interrupted while waiting for a quota", e);
+      throw QueueException.interrupted(e);
     }
   }
 

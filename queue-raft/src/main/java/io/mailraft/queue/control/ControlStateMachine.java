@@ -1,6 +1,5 @@
 package io.mailraft.queue.control;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.EntryBackup;
@@ -19,6 +18,7 @@ import io.mailraft.queue.grants.ThrottleClock;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.ReplicatedState;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.store.AppliedPosition;
@@ -228,19 +228,15 @@ public final class ControlStateMachine implements ReplicatedState {
         FIRST,
         END,
         (key, value) -> {
-          try {
-            StoredNode row = StoredNode.parseFrom(value);
-            nodes.put(
-                row.getName(),
-                new NodeRecord(
-                    row.getNumber(),
-                    row.getName(),
-                    row.getIncarnation(),
-                    row.getEpoch(),
-                    row.getAddresses()));
-          } catch (InvalidProtocolBufferException e) {
-            throw new ApplyException("cannot parse a node row", e);
-          }
+          StoredNode row = Rows.parse(StoredNode.parser(), value, "a node row");
+          nodes.put(
+              row.getName(),
+              new NodeRecord(
+                  row.getNumber(),
+                  row.getName(),
+                  row.getIncarnation(),
+                  row.getEpoch(),
+                  row.getAddresses()));
           return true;
         });
     documents.load(store);

@@ -1,8 +1,7 @@
 package io.mailraft.queue.control;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.stored.StoredDocument;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.store.Table;
 import io.mailraft.queue.store.Table.Removal;
 import java.nio.ByteBuffer;
@@ -17,7 +16,6 @@ record DocumentRow(ClusterDocument document, long token) {
   static final Table TABLE = new Table("document", Removal.ANY, false);
   static final byte[] PRESENT = {0};
   static final byte[] FIRST_PAST = {1};
-  static final byte[] PAST_END = {2};
 
   /** Returns the key of a previous version. Keys are sorted by version. */
   static byte[] past(long version) {
@@ -25,20 +23,17 @@ record DocumentRow(ClusterDocument document, long token) {
   }
 
   static DocumentRow of(byte[] bytes) {
-    try {
-      StoredDocument row = StoredDocument.parseFrom(bytes);
-      return new DocumentRow(
-          new ClusterDocument(
-              row.getVersion(),
-              row.getYaml(),
-              row.getAuthor(),
-              row.getStampMillis(),
-              row.getComment(),
-              row.getReroutesMap()),
-          row.getToken());
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a row of the cluster document", e);
-    }
+    StoredDocument row =
+        Rows.parse(StoredDocument.parser(), bytes, "a row of the cluster document");
+    return new DocumentRow(
+        new ClusterDocument(
+            row.getVersion(),
+            row.getYaml(),
+            row.getAuthor(),
+            row.getStampMillis(),
+            row.getComment(),
+            row.getReroutesMap()),
+        row.getToken());
   }
 
   byte[] bytes() {

@@ -1,12 +1,11 @@
 package io.mailraft.queue.control;
 
 import com.google.common.base.Splitter;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.api.stored.StoredEntry;
-import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
@@ -207,11 +206,7 @@ public final class KeyValueTable {
   }
 
   private static StoredEntry parse(byte[] value) {
-    try {
-      return StoredEntry.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse an entry of the key-value store", e);
-    }
+    return Rows.parse(StoredEntry.parser(), value, "an entry of the key-value store");
   }
 
   private static byte[] rowKey(String namespace, String key) {

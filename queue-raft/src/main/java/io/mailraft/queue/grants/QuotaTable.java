@@ -1,11 +1,10 @@
 package io.mailraft.queue.grants;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
 import io.mailraft.api.stored.StoredPart;
 import io.mailraft.api.stored.StoredQuota;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
@@ -124,17 +123,13 @@ public final class QuotaTable {
   }
 
   private static Row row(byte[] value) {
-    try {
-      StoredQuota stored = StoredQuota.parseFrom(value);
-      Map<Integer, Share> parts = new TreeMap<>();
-      for (StoredPart part : stored.getPartsList()) {
-        parts.put(
-            part.getNode(), new Share(part.getEpoch(), part.getRequestNumber(), part.getUnits()));
-      }
-      return new Row(stored.getWindowMillis(), stored.getLost(), parts);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a row of table quotas", e);
+    StoredQuota stored = Rows.parse(StoredQuota.parser(), value, "a row of table quotas");
+    Map<Integer, Share> parts = new TreeMap<>();
+    for (StoredPart part : stored.getPartsList()) {
+      parts.put(
+          part.getNode(), new Share(part.getEpoch(), part.getRequestNumber(), part.getUnits()));
     }
+    return new Row(stored.getWindowMillis(), stored.getLost(), parts);
   }
 
   /**

@@ -1,12 +1,11 @@
 package io.mailraft.queue.grants;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.stored.StoredSlots;
 import io.mailraft.api.stored.StoredThrottleClock;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
@@ -51,31 +50,25 @@ public final class SlotTable {
   public void load(ReadView view) {
     next.clear();
     clockNanos = 0;
-    try {
-      view.scan(
-          SLOTS,
-          FIRST,
-          END,
-          (key, value) -> {
-            next.put(new String(key, StandardCharsets.UTF_8), slots(value));
-            return true;
-          });
-      var row = view.get(CLOCK, ONLY);
-      if (row.isPresent()) {
-        clockNanos = StoredThrottleClock.parseFrom(row.get()).getNanos();
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the row of table throttle-clock", e);
+    view.scan(
+        SLOTS,
+        FIRST,
+        END,
+        (key, value) -> {
+          next.put(new String(key, StandardCharsets.UTF_8), slots(value));
+          return true;
+        });
+    var row = view.get(CLOCK, ONLY);
+    if (row.isPresent()) {
+      clockNanos =
+          Rows.parse(StoredThrottleClock.parser(), row.get(), "the row of table throttle-clock")
+              .getNanos();
     }
     clock.observe(clockNanos);
   }
 
   private static StoredSlots slots(byte[] value) {
-    try {
-      return StoredSlots.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a row of table slots", e);
-    }
+    return Rows.parse(StoredSlots.parser(), value, "a row of table slots");
   }
 
   /**
@@ -139,14 +132,6 @@ public final class SlotTable {
   public OptionalLong next(String counter) {
     StoredSlots slot = next.get(counter);
     return slot == null ? OptionalLong.empty() : OptionalLong.of(slot.getNextNanos());
-  }
-
-  /** Returns the time until a counter's next free slot is due; negative if it is already due. */
-  public OptionalLong aheadNanos(String counter) {
-    StoredSlots slot = next.get(counter);
-    return slot == null
-        ? OptionalLong.empty()
-        : OptionalLong.of(slot.getNextNanos() - clock.read());
   }
 
   /** Returns a copy of the next slots by counter. */

@@ -133,4 +133,10 @@ public final class QueueException extends Exception implements TemporaryFailure 
   public Reason reason() {
     return reason;
   }
+
+  /** Returns the error for a wait that was interrupted, and interrupts the thread again. */
+  public static QueueException interrupted(InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return new QueueException(Reason.STOPPING, "interrupted while waiting for the queue", cause);
+  }
 }

@@ -207,8 +207,7 @@ public final class MessageOperations {
             Reason.BUSY, "too many messages with many recipients are being changed; try again");
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new QueueException(Reason.STOPPING, "interrupted while an operation waited", e);
+      throw QueueException.interrupted(e);
     }
   }
 

@@ -5,15 +5,15 @@ import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
 import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.OlderNodeException;
+import io.mailraft.runtime.task.Failures;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 
 /** Conversion of exceptions to frames between nodes, and back. */
 final class ErrorMapping {
   private ErrorMapping() {}
 
   static Refused toFrame(Throwable error) {
-    Throwable cause = unwrap(error);
+    Throwable cause = Failures.unwrap(error);
     Refused.Builder frame = Refused.newBuilder().setDetail(String.valueOf(cause.getMessage()));
     switch (cause) {
       case NotLeaderException notLeader ->
@@ -41,10 +41,5 @@ final class ErrorMapping {
       case STOPPING, CHUNKS_GONE, KEY_USED, REASON_UNSPECIFIED, UNRECOGNIZED ->
           new PeerException(refused.getDetail());
     };
-  }
-
-  private static Throwable unwrap(Throwable error) {
-    Throwable cause = error.getCause();
-    return error instanceof CompletionException && cause != null ? unwrap(cause) : error;
   }
 }

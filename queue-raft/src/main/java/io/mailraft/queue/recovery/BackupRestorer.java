@@ -18,6 +18,7 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.shard.Shard;
 import java.time.Duration;
@@ -28,7 +29,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -208,17 +208,7 @@ public final class BackupRestorer {
 
   private static void await(List<CompletableFuture<ApplyResult>> pending) throws QueueException {
     for (CompletableFuture<ApplyResult> result : pending) {
-      try {
-        check(result.get());
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new QueueException(Reason.STOPPING, "interrupted during a restore", e);
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof QueueException refused) {
-          throw new QueueException(refused.reason(), String.valueOf(refused.getMessage()), refused);
-        }
-        throw new IllegalStateException("cannot store a restored message", e);
-      }
+      check(LeaderClient.await(result));
     }
     pending.clear();
   }

@@ -26,34 +26,7 @@ final class ControlRecordValidator {
       case JOIN_NODE, RENEW -> {}
       case SET_DOCUMENT -> document(record.getSetDocument());
       case WRITE_ENTRIES -> entries(record.getWriteEntries());
-      case STORE_MESSAGE,
-          STORE_CHUNK,
-          DROP_UPLOADS,
-          CLAIM,
-          OUTCOMES,
-          RETURN_CLAIMS,
-          REQUEUE,
-          FENCE,
-          FORGET_KEYS,
-          FENCE_KEYS,
-          TRIM_COUNTS,
-          OPERATION,
-          REROUTE,
-          TRIM_HISTORY,
-          EXPIRE,
-          EXPIRY_CHECK,
-          CLOSE_NOTIFICATION,
-          DELAY_CHECK,
-          CLUSTER_EVENT,
-          REPORT,
-          RESCHEDULE,
-          EXPIRE_LEASE,
-          GRANT_SLOTS,
-          GRANT_QUOTA,
-          CHECKSUM,
-          PROBE,
-          RAISE_LEVEL,
-          KIND_NOT_SET ->
+      default ->
           throw new IllegalArgumentException(
               "the control group does not accept proposed records of kind " + record.getKindCase());
     }

@@ -10,12 +10,12 @@ import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
 import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.runtime.task.Failures;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -118,7 +118,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
           .get(Math.max(0, end - System.nanoTime()), TimeUnit.NANOSECONDS);
       return decided;
     } catch (InterruptedException e) {
-      throw interrupted(e);
+      throw QueueException.interrupted(e);
     } catch (TimeoutException e) {
       throw new QueueException(
           Reason.NO_MAJORITY,
@@ -138,18 +138,18 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
    * @throws QueueException as for {@link #decide}
    */
   public ApplyResult decideRemotely(Record record, Duration timeout) throws QueueException {
+    return await(submit(record, timeout));
+  }
+
+  /** Waits for a result of {@link #submit}, and throws its error. */
+  public static ApplyResult await(CompletableFuture<ApplyResult> result) throws QueueException {
     try {
-      return submit(record, timeout).get();
+      return result.get();
     } catch (InterruptedException e) {
-      throw interrupted(e);
+      throw QueueException.interrupted(e);
     } catch (ExecutionException e) {
       throw failed(e);
     }
-  }
-
-  private static QueueException interrupted(InterruptedException e) {
-    Thread.currentThread().interrupt();
-    return new QueueException(Reason.STOPPING, "interrupted", e);
   }
 
   private static QueueException failed(ExecutionException e) {
@@ -262,10 +262,7 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
                       result.complete(value);
                       return;
                     }
-                    handleFailure(
-                        failure instanceof CompletionException e && e.getCause() != null
-                            ? e.getCause()
-                            : failure);
+                    handleFailure(Failures.unwrap(failure));
                     // Only after handleFailure has set mayBeStored, which another attempt may read.
                     attemptsInFlight.decrementAndGet();
                   });

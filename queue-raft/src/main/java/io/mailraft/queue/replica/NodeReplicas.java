@@ -55,6 +55,7 @@ import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.task.Failures;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,7 +70,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
@@ -934,10 +934,7 @@ public final class NodeReplicas implements AutoCloseable {
         .checksum(group, token)
         .exceptionallyCompose(
             failure -> {
-              Throwable cause =
-                  failure instanceof CompletionException && failure.getCause() != null
-                      ? failure.getCause()
-                      : failure;
+              Throwable cause = Failures.unwrap(failure);
               if (!(cause instanceof PeerException) || System.nanoTime() - endNanos >= 0) {
                 return CompletableFuture.failedFuture(cause);
               }

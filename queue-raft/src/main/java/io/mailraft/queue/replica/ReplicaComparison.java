@@ -3,13 +3,13 @@ package io.mailraft.queue.replica;
 import io.mailraft.api.link.AnswerFrame;
 import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.peer.PeerException;
+import io.mailraft.runtime.task.Failures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -76,10 +76,7 @@ public final class ReplicaComparison {
   }
 
   private static String describe(Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = Failures.unwrap(failure);
     return cause instanceof PeerException ? "unreachable" : String.valueOf(cause.getMessage());
   }
 }

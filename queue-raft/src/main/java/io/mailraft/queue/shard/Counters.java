@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.Pace;
@@ -67,19 +67,16 @@ final class Counters {
         ShardKeys.FIRST,
         ShardKeys.end(),
         (key, value) -> {
-          try {
-            StoredCounter row = StoredCounter.parseFrom(value);
-            DeliveryCounts counts =
-                new DeliveryCounts(
-                    row.getQueued(), row.getClaimed(), row.getDeferred(), row.getHeld());
-            Lane lane = ShardKeys.lane(key);
-            remember(lane, counts);
-            zones.merge(lane.zone(), counts, DeliveryCounts::plus);
-            if (counts.queued() > 0) {
-              paces.put(lane, new Pace(row.getPaceMillis(), row.getAttempts()));
-            }
-          } catch (InvalidProtocolBufferException e) {
-            throw new ApplyException("cannot parse counter row of " + ShardKeys.lane(key), e);
+          StoredCounter row =
+              Rows.parse(StoredCounter.parser(), value, "counter row of", ShardKeys.lane(key));
+          DeliveryCounts counts =
+              new DeliveryCounts(
+                  row.getQueued(), row.getClaimed(), row.getDeferred(), row.getHeld());
+          Lane lane = ShardKeys.lane(key);
+          remember(lane, counts);
+          zones.merge(lane.zone(), counts, DeliveryCounts::plus);
+          if (counts.queued() > 0) {
+            paces.put(lane, new Pace(row.getPaceMillis(), row.getAttempts()));
           }
           return true;
         });

@@ -1,6 +1,5 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.AddReport;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
@@ -21,6 +20,7 @@ import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.Counters.State;
 import io.mailraft.queue.shard.claim.ClaimOwner;
 import io.mailraft.queue.shard.claim.DeliveryAge;
@@ -152,19 +152,19 @@ final class DeliveryTable {
         ShardKeys.FIRST,
         ShardKeys.end(),
         (key, value) -> {
-          try {
-            StoredClaim row = StoredClaim.parseFrom(value);
-            claims.put(
-                ShardKeys.lastDelivery(key),
-                new ClaimOwner(
-                    row.getNode(),
-                    row.getEpoch(),
-                    new Lane(row.getZone(), row.getDomain(), Flow.parse(row.getFlow())),
-                    row.getIndex()));
-          } catch (InvalidProtocolBufferException e) {
-            throw new ApplyException(
-                "cannot parse claim row of delivery " + ShardKeys.lastDelivery(key), e);
-          }
+          StoredClaim row =
+              Rows.parse(
+                  StoredClaim.parser(),
+                  value,
+                  "claim row of delivery",
+                  ShardKeys.lastDelivery(key));
+          claims.put(
+              ShardKeys.lastDelivery(key),
+              new ClaimOwner(
+                  row.getNode(),
+                  row.getEpoch(),
+                  new Lane(row.getZone(), row.getDomain(), Flow.parse(row.getFlow())),
+                  row.getIndex()));
           return true;
         });
     new ShardReader(store).pendingOperations().forEach(this::loadOperation);
@@ -993,14 +993,7 @@ final class DeliveryTable {
 
   static Optional<StoredDelivery> find(DeliveryId delivery, ReadView view) {
     return view.get(ShardKeys.DELIVERY, ShardKeys.delivery(delivery))
-        .map(
-            bytes -> {
-              try {
-                return StoredDelivery.parseFrom(bytes);
-              } catch (InvalidProtocolBufferException e) {
-                throw new ApplyException("cannot parse row of delivery " + delivery, e);
-              }
-            });
+        .map(bytes -> Rows.parse(StoredDelivery.parser(), bytes, "row of delivery", delivery));
   }
 
   static boolean isOpen(DeliveryState state) {

@@ -1,7 +1,6 @@
 package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.link.Refused.Reason;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
@@ -18,6 +17,7 @@ import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -364,14 +364,7 @@ final class MessageTable {
 
   static Optional<StoredMessage> find(MessageId id, ReadView view) {
     return view.get(ShardKeys.MESSAGE, ShardKeys.message(id))
-        .map(
-            bytes -> {
-              try {
-                return StoredMessage.parseFrom(bytes);
-              } catch (InvalidProtocolBufferException e) {
-                throw new ApplyException("cannot parse row of message " + id, e);
-              }
-            });
+        .map(bytes -> Rows.parse(StoredMessage.parser(), bytes, "row of message", id));
   }
 
   private static Optional<StoredUpload> upload(MessageId id, ReadView view) {
@@ -379,11 +372,7 @@ final class MessageTable {
   }
 
   static StoredUpload parseUpload(MessageId id, byte[] bytes) {
-    try {
-      return StoredUpload.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse row of upload " + id, e);
-    }
+    return Rows.parse(StoredUpload.parser(), bytes, "row of upload", id);
   }
 
   private static BitSet chunksOf(StoredUpload upload) {

@@ -1,6 +1,5 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.NotificationRef;
@@ -9,6 +8,7 @@ import io.mailraft.api.stored.StoredNotification;
 import io.mailraft.api.stored.StoredNotifications;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
@@ -184,21 +184,13 @@ final class NotificationTable {
   static StoredNotifications find(MessageId id, ReadView view) {
     return view.get(ShardKeys.MESSAGE_NOTIFICATIONS, ShardKeys.message(id))
         .map(
-            row -> {
-              try {
-                return StoredNotifications.parseFrom(row);
-              } catch (InvalidProtocolBufferException e) {
-                throw new ApplyException("cannot parse the notifications about message " + id, e);
-              }
-            })
+            row ->
+                Rows.parse(
+                    StoredNotifications.parser(), row, "the notifications about message", id))
         .orElseGet(StoredNotifications::getDefaultInstance);
   }
 
   static StoredNotification parse(MessageId id, byte[] row) {
-    try {
-      return StoredNotification.parseFrom(row);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a notification about message " + id, e);
-    }
+    return Rows.parse(StoredNotification.parser(), row, "a notification about message", id);
   }
 }

@@ -1,10 +1,9 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.TimelineReader.Source;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.SearchRow;
@@ -294,18 +293,10 @@ public final class OrderedDeliveryReader {
   }
 
   private static Message message(MessageId id, byte[] value) {
-    try {
-      return new Message(id, StoredMessage.parseFrom(value));
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse row of message " + id, e);
-    }
+    return new Message(id, Rows.parse(StoredMessage.parser(), value, "row of message", id));
   }
 
   private static StoredDelivery delivery(DeliveryId id, byte[] value) {
-    try {
-      return StoredDelivery.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse row of delivery " + id, e);
-    }
+    return Rows.parse(StoredDelivery.parser(), value, "row of delivery", id);
   }
 }

@@ -1,13 +1,12 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredCounter;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
@@ -127,11 +126,8 @@ public final class ShardReader {
         to,
         (key, value) -> {
           DeliveryId id = ShardKeys.lastDelivery(key);
-          try {
-            found.put(id, DeliveryOperation.parseFrom(value));
-          } catch (InvalidProtocolBufferException e) {
-            throw new ApplyException("cannot parse the operation for delivery " + id, e);
-          }
+          found.put(
+              id, Rows.parse(DeliveryOperation.parser(), value, "the operation for delivery", id));
           return true;
         });
     return found;
@@ -386,19 +382,11 @@ public final class ShardReader {
   }
 
   private static StoredDelivery parse(DeliveryId id, byte[] value) {
-    try {
-      return StoredDelivery.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse row of delivery " + id, e);
-    }
+    return Rows.parse(StoredDelivery.parser(), value, "row of delivery", id);
   }
 
   static StoredClaim claimOf(byte[] value) {
-    try {
-      return StoredClaim.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a claim row", e);
-    }
+    return Rows.parse(StoredClaim.parser(), value, "a claim row");
   }
 
   private static DeliveryCounts countsOf(byte[] value) {
@@ -410,10 +398,6 @@ public final class ShardReader {
   }
 
   private static StoredCounter counterOf(byte[] value) {
-    try {
-      return StoredCounter.parseFrom(value);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse a counter row", e);
-    }
+    return Rows.parse(StoredCounter.parser(), value, "a counter row");
   }
 }

@@ -1,7 +1,6 @@
 package io.mailraft.queue.shard;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.link.RecentResults;
 import io.mailraft.api.link.Refused.Reason;
 import io.mailraft.api.log.AddReport;
@@ -34,6 +33,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.ReplicatedState;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.claim.ClaimOwner;
 import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.shard.claim.ShardEvents;
@@ -142,13 +142,9 @@ final class ShardStateMachine implements ReplicatedState {
           ShardKeys.FIRST,
           END,
           (key, value) -> {
-            try {
-              StoredFence row = StoredFence.parseFrom(value);
-              fences.put(ShardKeys.number(key), new Fence(row.getEpoch(), row.getLive()));
-            } catch (InvalidProtocolBufferException e) {
-              throw new ApplyException(
-                  "cannot parse fence row of node " + ShardKeys.number(key), e);
-            }
+            StoredFence row =
+                Rows.parse(StoredFence.parser(), value, "fence row of node", ShardKeys.number(key));
+            fences.put(ShardKeys.number(key), new Fence(row.getEpoch(), row.getLive()));
             return true;
           });
     } finally {

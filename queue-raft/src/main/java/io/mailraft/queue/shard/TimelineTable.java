@@ -1,6 +1,5 @@
 package io.mailraft.queue.shard;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.Outcome;
@@ -14,6 +13,7 @@ import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.EventRow;
@@ -426,19 +426,12 @@ final class TimelineTable {
   }
 
   static StoredHistory parseHistory(byte[] row) {
-    try {
-      return StoredHistory.parseFrom(row);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the row with the totals of the message history", e);
-    }
+    return Rows.parse(
+        StoredHistory.parser(), row, "the row with the totals of the message history");
   }
 
   static StoredEvent parse(MessageId id, byte[] row) {
-    try {
-      return StoredEvent.parseFrom(row);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse an event of message " + id, e);
-    }
+    return Rows.parse(StoredEvent.parser(), row, "an event of message", id);
   }
 
   /**

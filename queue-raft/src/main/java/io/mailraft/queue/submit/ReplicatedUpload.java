@@ -23,7 +23,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /** Upload of a message to one shard. */
 final class ReplicatedUpload implements Upload {
@@ -111,7 +110,7 @@ final class ReplicatedUpload implements Upload {
             Reason.BUSY, "timeout while waiting for memory: other uploads use all of it");
       }
     } catch (InterruptedException e) {
-      throw interrupted(e);
+      throw QueueException.interrupted(e);
     }
     // A message with one chunk probably fills the next one, too, so it gets a full buffer at once.
     boolean whole = chunks > 0 && memory.tryAllocate(pieces(Chunk.BYTES_MAX - FIRST_BYTES));
@@ -152,7 +151,7 @@ final class ReplicatedUpload implements Upload {
 
   /** Waits for the result of a record and returns its value. */
   private long await(CompletableFuture<ApplyResult> result) throws QueueException {
-    return switch (awaitAnswer(result)) {
+    return switch (LeaderClient.await(result)) {
       case ApplyResult.Accepted(long _, long value) -> value;
       case ApplyResult.Refused refused -> throw rejection(refused);
     };
@@ -170,24 +169,6 @@ final class ReplicatedUpload implements Upload {
     return new QueueException(reason, refused.detail() + " (log index " + refused.index() + ")");
   }
 
-  private ApplyResult awaitAnswer(CompletableFuture<ApplyResult> result) throws QueueException {
-    try {
-      return result.get();
-    } catch (InterruptedException e) {
-      throw interrupted(e);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof QueueException refused) {
-        throw new QueueException(refused.reason(), String.valueOf(refused.getMessage()), refused);
-      }
-      throw new IllegalStateException("cannot store a part of message " + id, e);
-    }
-  }
-
-  private static QueueException interrupted(InterruptedException e) {
-    Thread.currentThread().interrupt();
-    return new QueueException(Reason.STOPPING, "interrupted while storing a message", e);
-  }
-
   @Override
   public Optional<MessageId> findOriginal() throws QueueException {
     if (key.isEmpty()) {
@@ -201,7 +182,8 @@ final class ReplicatedUpload implements Upload {
             .setIdempotency(key.get().record())
             .build();
     ApplyResult result =
-        awaitAnswer(shard.submit(Record.newBuilder().setStoreMessage(query).build(), timeout));
+        LeaderClient.await(
+            shard.submit(Record.newBuilder().setStoreMessage(query).build(), timeout));
     return switch (result) {
       case ApplyResult.Accepted(long _, long stem) -> Optional.of(new MessageId(stem, id.shard()));
       case ApplyResult.Refused refused when refused.reason() == Refused.Reason.KEY_USED ->

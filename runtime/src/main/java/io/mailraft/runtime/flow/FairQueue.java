@@ -116,11 +116,6 @@ public final class FairQueue<T> {
     return lines;
   }
 
-  /** Returns a copy of all elements, in no particular order. */
-  public List<T> elements() {
-    return List.copyOf(linesOf.keySet());
-  }
-
   /**
    * Adds an element behind the others of a tenant, unless it waits there already.
    *

@@ -23,7 +23,7 @@ import javax.security.auth.x500.X500Principal;
  * a path and the tree of policies (RFC 5280 6.1) grow exponentially with a chain. Nothing can
  * interrupt the check, and for SMTP it runs on an event loop.
  */
-public final class ChainLimits extends X509ExtendedTrustManager {
+public final class ChainLimits extends ServerTrustManager {
   /**
    * By default, BoringSSL shows a trust manager only the first 10 certificates. There can be
    * thousands more, and the session keeps objects for each of them.
@@ -204,31 +204,7 @@ public final class ChainLimits extends X509ExtendedTrustManager {
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String authType)
-      throws CertificateException {
-    throw new CertificateException("the name of the host is missing");
-  }
-
-  @Override
   public X509Certificate[] getAcceptedIssuers() {
     return manager.getAcceptedIssuers();
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String authType)
-      throws CertificateException {
-    throw new CertificateException("no server");
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
-      throws CertificateException {
-    throw new CertificateException("no server");
-  }
-
-  @Override
-  public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
-      throws CertificateException {
-    throw new CertificateException("no server");
   }
 }

@@ -2,6 +2,7 @@ package io.mailraft.security.auth;
 
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.hash.Hashing;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
@@ -22,9 +23,7 @@ import io.mailraft.security.auth.LoginLimiter.Login;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -38,7 +37,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -517,14 +515,7 @@ public final class Authenticator implements AutoCloseable {
 
   /** Returns an HMAC with the key of this process. */
   private byte[] mac(long generation, String text) {
-    try {
-      Mac mac = Mac.getInstance(MAC);
-      mac.init(key);
-      mac.update(ByteBuffer.allocate(Long.BYTES).putLong(generation).flip());
-      return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + MAC, e);
-    }
+    return Hashing.hmacSha256(key).hashUnencodedChars(generation + " " + text).asBytes();
   }
 
   @Override

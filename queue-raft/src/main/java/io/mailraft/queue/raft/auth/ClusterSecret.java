@@ -2,16 +2,15 @@ package io.mailraft.queue.raft.auth;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.HexFormat;
-import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -112,12 +111,6 @@ public final class ClusterSecret {
   }
 
   private byte[] hmac(String callee, long nanos) {
-    try {
-      Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(key);
-      return mac.doFinal((callee + "\n" + nanos).getBytes(UTF_8));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has " + ALGORITHM, e);
-    }
+    return Hashing.hmacSha256(key).hashString(callee + "\n" + nanos, UTF_8).asBytes();
   }
 }

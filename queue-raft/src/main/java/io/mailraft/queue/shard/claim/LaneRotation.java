@@ -39,11 +39,6 @@ public final class LaneRotation {
       this.scope = scope;
     }
 
-    /** Returns the scope of the limit; empty for the other lanes of a zone. */
-    public Optional<LimitScope> scope() {
-      return scope;
-    }
-
     /** Returns the lanes. Only {@link LaneRotation} adds and removes them. */
     public FairQueue<Lane> lanes() {
       return lanes;

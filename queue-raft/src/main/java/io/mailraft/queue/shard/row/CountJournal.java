@@ -1,6 +1,5 @@
 package io.mailraft.queue.shard.row;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
@@ -13,7 +12,7 @@ import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.api.stored.StoredTallies;
 import io.mailraft.api.stored.Tally;
 import io.mailraft.queue.model.MessageOwner;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.Counts.Counter;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
@@ -189,13 +188,13 @@ public final class CountJournal {
         ShardKeys.COUNT_JOURNAL,
         ShardKeys.millis(fromIndex),
         ShardKeys.end(),
-        (key, value) -> {
-          try {
-            return visitor.test(ShardKeys.firstMillis(key), StoredTallies.parseFrom(value));
-          } catch (InvalidProtocolBufferException e) {
-            throw new ApplyException(
-                "cannot parse the counts of log entry " + ShardKeys.firstMillis(key), e);
-          }
-        });
+        (key, value) ->
+            visitor.test(
+                ShardKeys.firstMillis(key),
+                Rows.parse(
+                    StoredTallies.parser(),
+                    value,
+                    "the counts of log entry",
+                    ShardKeys.firstMillis(key))));
   }
 }

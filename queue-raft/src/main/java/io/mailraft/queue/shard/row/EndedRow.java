@@ -1,10 +1,9 @@
 package io.mailraft.queue.shard.row;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 
 /**
  * Value of the row of an ended message. It omits data that only delivery needs, above all the DKIM
@@ -31,10 +30,6 @@ public final class EndedRow {
   }
 
   public static StoredMessage parse(MessageId id, byte[] row) {
-    try {
-      return StoredMessage.parseFrom(row);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse row of ended message " + id, e);
-    }
+    return Rows.parse(StoredMessage.parser(), row, "row of ended message", id);
   }
 }

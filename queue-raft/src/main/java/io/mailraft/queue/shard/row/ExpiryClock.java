@@ -1,10 +1,9 @@
 package io.mailraft.queue.shard.row;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.log.ExpiryCheck;
 import io.mailraft.api.stored.StoredExpiryClock;
 import io.mailraft.api.stored.StoredZoneStart;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
 import java.util.Map;
@@ -28,11 +27,7 @@ public final class ExpiryClock {
   }
 
   private static StoredExpiryClock parse(byte[] bytes) {
-    try {
-      return StoredExpiryClock.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw new ApplyException("cannot parse the row of the expiry clock", e);
-    }
+    return Rows.parse(StoredExpiryClock.parser(), bytes, "the row of the expiry clock");
   }
 
   public void check(ExpiryCheck record, long stampMillis, Batch batch) {
