@@ -12,6 +12,7 @@ import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -59,7 +60,9 @@ final class ShardOnDisk implements AutoCloseable {
     directory = Files.createTempDirectory("mailraft-benchmark-");
     store = RocksStore.open(directory.resolve("db"), ShardKeys.ALL, memory);
     stateMachine.load(store);
-    scheduler = new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> {});
+    scheduler =
+        new ClaimScheduler(
+            store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
     body = ByteString.copyFrom(new byte[bodyBytes]);
     this.domains = domains;
     this.accounts = accounts;

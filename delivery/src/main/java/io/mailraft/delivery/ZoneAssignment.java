@@ -34,17 +34,6 @@ public record ZoneAssignment(
     elsewhere = List.copyOf(elsewhere);
   }
 
-  /** Creates an assignment of a zone that no other node serves. */
-  public ZoneAssignment(
-      ZoneConfig config,
-      int connections,
-      List<PoolSource> sources,
-      ReceiverResolver receivers,
-      Shares shares,
-      Duration blocklistPause) {
-    this(config, connections, sources, List.of(), receivers, shares, blocklistPause);
-  }
-
   /** Returns the same assignment with other sources of this node. */
   public ZoneAssignment withSources(List<PoolSource> others) {
     return new ZoneAssignment(

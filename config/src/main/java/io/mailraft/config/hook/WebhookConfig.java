@@ -66,31 +66,4 @@ public record WebhookConfig(
     allowedNetworks = List.copyOf(allowedNetworks);
     headerFields = List.copyOf(headerFields);
   }
-
-  /** Creates an endpoint of the cluster document that asks for no header fields. */
-  public WebhookConfig(
-      String name,
-      URI url,
-      List<String> secrets,
-      Format format,
-      EventFilter events,
-      int batch,
-      long requestBytesMax,
-      Duration timeout,
-      List<Cidr> allowedNetworks,
-      SecretHeaders secretHeaders) {
-    this(
-        name,
-        url,
-        secrets,
-        format,
-        events,
-        batch,
-        requestBytesMax,
-        timeout,
-        allowedNetworks,
-        secretHeaders,
-        List.of(),
-        Optional.empty());
-  }
 }

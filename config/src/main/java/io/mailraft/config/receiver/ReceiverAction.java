@@ -30,19 +30,6 @@ public record ReceiverAction(
     long sinceMillis,
     long untilMillis,
     Optional<Sender> sender) {
-  /** Creates an action that concerns all senders. */
-  public ReceiverAction(
-      String key,
-      AutomationRule rule,
-      String zone,
-      String site,
-      String source,
-      Optional<Rate> rate,
-      String reply,
-      long sinceMillis,
-      long untilMillis) {
-    this(key, rule, zone, site, source, rate, reply, sinceMillis, untilMillis, Optional.empty());
-  }
 
   ReceiverAction withSource(String other) {
     return new ReceiverAction(

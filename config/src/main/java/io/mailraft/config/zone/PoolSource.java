@@ -39,12 +39,6 @@ public record PoolSource(
     this(id, name, weight, warmUp, publicAddress, Optional.empty());
   }
 
-  /** Creates a source with a local address that is not behind NAT. */
-  public PoolSource(
-      InetAddress address, Optional<String> name, int weight, Optional<WarmUp> warmUp) {
-    this(address.getHostAddress(), name, weight, warmUp, Optional.empty());
-  }
-
   /** Returns the address; empty if the source is a node. */
   public Optional<InetAddress> address() {
     return HostNames.literal(id);

@@ -15,11 +15,6 @@ import java.util.OptionalInt;
  */
 public record WarmUp(LocalDate start, List<Integer> perDay, Optional<String> overflow) {
 
-  /** Creates a warm-up without an overflow zone: mail waits for the next day. */
-  public WarmUp(LocalDate start, List<Integer> perDay) {
-    this(start, perDay, Optional.empty());
-  }
-
   public WarmUp {
     perDay = List.copyOf(perDay);
   }

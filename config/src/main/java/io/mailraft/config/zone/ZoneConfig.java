@@ -74,22 +74,6 @@ public record ZoneConfig(
         OptionalInt.empty());
   }
 
-  /** Returns the same zone with other security. */
-  public ZoneConfig with(ZoneSecurity other) {
-    return new ZoneConfig(
-        name,
-        connections,
-        hosts,
-        port,
-        routing,
-        pool,
-        throttle,
-        receivers,
-        other,
-        identity,
-        dailyLimit);
-  }
-
   /** Creates a zone without settings for receivers. */
   public ZoneConfig(
       String name,

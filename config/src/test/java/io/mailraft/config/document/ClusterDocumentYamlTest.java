@@ -28,7 +28,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ClusterDocumentYamlTest {
   private static final PoolSource PLAIN_SOURCE =
-      new PoolSource(InetAddress.ofLiteral("192.0.2.10"), Optional.empty(), 1, Optional.empty());
+      new PoolSource(
+          InetAddress.ofLiteral("192.0.2.10").getHostAddress(),
+          Optional.empty(),
+          1,
+          Optional.empty(),
+          Optional.empty());
 
   @Test
   void pools_routing_and_limits_are_read() throws ConfigException {
@@ -71,14 +76,16 @@ final class ClusterDocumentYamlTest {
                 new ZonePool(
                     List.of(
                         new PoolSource(
-                            InetAddress.ofLiteral("192.0.2.10"),
+                            InetAddress.ofLiteral("192.0.2.10").getHostAddress(),
                             Optional.of("a.mx.example"),
                             3,
+                            Optional.empty(),
                             Optional.empty()),
                         new PoolSource(
-                            InetAddress.ofLiteral("2001:db8::10"),
+                            InetAddress.ofLiteral("2001:db8::10").getHostAddress(),
                             Optional.of("a.mx.example"),
                             1,
+                            Optional.empty(),
                             Optional.empty())),
                     ZonePool.Ipv6.AUTO,
                     ZonePool.PoolHash.NONE),

@@ -87,7 +87,8 @@ final class AutomationTest {
             .unservedRule("default")
             .orElseThrow();
     ReceiverAction unserved =
-        new ReceiverAction("key", rule, "default", "", "", Optional.empty(), "", 0, 0);
+        new ReceiverAction(
+            "key", rule, "default", "", "", Optional.empty(), "", 0, 0, Optional.empty());
     ReceiverActions actions =
         new ReceiverActions(
             List.of(unserved, passing("relay", "default"), passing("a", "default")));
@@ -107,7 +108,16 @@ final class AutomationTest {
             Optional.of(Duration.ofHours(1)),
             Optional.of(to));
     return new ReceiverAction(
-        from, rule, from, "*.example.net", "", Optional.empty(), "550 5.7.1 No", 0, 0);
+        from,
+        rule,
+        from,
+        "*.example.net",
+        "",
+        Optional.empty(),
+        "550 5.7.1 No",
+        0,
+        0,
+        Optional.empty());
   }
 
   @Test

@@ -45,16 +45,6 @@ public final class SigningContentConverter implements ContentConverter {
   private final Counter unsigned;
   private final Counter converted;
 
-  /**
-   * Creates a converter.
-   *
-   * @param clock wall clock for the time in signatures
-   */
-  public SigningContentConverter(
-      SigningKeySelector selector, InstantSource clock, MeterRegistry registry) {
-    this(selector, ContentWork.UNRECORDED, clock, registry);
-  }
-
   /** Creates a converter whose computations another runner performs. */
   public SigningContentConverter(
       SigningKeySelector selector, ContentWork work, InstantSource clock, MeterRegistry registry) {

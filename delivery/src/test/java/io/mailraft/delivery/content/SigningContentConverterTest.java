@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
+import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
@@ -52,7 +53,10 @@ class SigningContentConverterTest {
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final ContentConverter converter =
       new SigningContentConverter(
-          claim -> new SigningKeySelector.Selection(keys, ""), InstantSource.system(), registry);
+          claim -> new SigningKeySelector.Selection(keys, ""),
+          ContentWork.UNRECORDED,
+          InstantSource.system(),
+          registry);
 
   @BeforeAll
   static void generate() throws Exception {
@@ -229,6 +233,7 @@ class SigningContentConverterTest {
               selections.incrementAndGet();
               return new SigningKeySelector.Selection(keys, "");
             },
+            ContentWork.UNRECORDED,
             () -> java.time.Instant.ofEpochSecond(time.incrementAndGet()),
             registry);
     byte[] content = "From: ada@example.com\r\n\r\nx\r\n".getBytes(ISO_8859_1);

@@ -14,6 +14,7 @@ import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -76,6 +77,7 @@ class AssignmentChangeTest {
         plan.config(),
         connections,
         plan.sources(),
+        List.of(),
         Rig.receivers(plan.config(), throttles),
         plan.shares(),
         plan.blocklistPause());

@@ -53,7 +53,13 @@ class ChangedZoneTest {
 
   private static ZoneAssignment unserved(ZoneAssignment plan) {
     return new ZoneAssignment(
-        plan.config(), 0, List.of(), plan.receivers(), plan.shares(), plan.blocklistPause());
+        plan.config(),
+        0,
+        List.of(),
+        List.of(),
+        plan.receivers(),
+        plan.shares(),
+        plan.blocklistPause());
   }
 
   private static ZoneAssignment to(ZoneAssignment plan, int port) {

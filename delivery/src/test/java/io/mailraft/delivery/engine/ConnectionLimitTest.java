@@ -108,6 +108,7 @@ class ConnectionLimitTest {
             config.throttle()),
         plan.connections(),
         plan.sources(),
+        List.of(),
         plan.receivers(),
         plan.shares(),
         plan.blocklistPause());
@@ -291,6 +292,7 @@ class ConnectionLimitTest {
               plan.config(),
               plan.connections(),
               plan.sources(),
+              List.of(),
               Rig.receivers(
                   rig.plan().config(), Rig.throttles(Rig.connections(MX, 2, Scope.CLUSTER))),
               plan.shares(),

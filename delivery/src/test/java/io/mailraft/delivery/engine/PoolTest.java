@@ -351,6 +351,7 @@ class PoolTest {
               served.config(),
               0,
               List.of(),
+              List.of(),
               served.receivers(),
               served.shares(),
               served.blocklistPause()));
@@ -379,6 +380,7 @@ class PoolTest {
           new ZoneAssignment(
               zone,
               2,
+              List.of(),
               List.of(),
               rig.plan().receivers(),
               rig.plan().shares(),

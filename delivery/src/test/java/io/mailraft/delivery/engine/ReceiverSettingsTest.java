@@ -30,6 +30,7 @@ class ReceiverSettingsTest {
         zone,
         plan.connections(),
         plan.sources(),
+        List.of(),
         document.receivers(zone),
         plan.shares(),
         plan.blocklistPause());

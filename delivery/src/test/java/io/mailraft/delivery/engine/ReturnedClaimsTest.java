@@ -55,10 +55,13 @@ class ReturnedClaimsTest {
 
   private static PoolSource source(String address, boolean warming) {
     return new PoolSource(
-        InetAddress.ofLiteral(address),
+        InetAddress.ofLiteral(address).getHostAddress(),
         Optional.empty(),
         1,
-        warming ? Optional.of(new WarmUp(LocalDate.of(2026, 1, 1), List.of(1))) : Optional.empty());
+        warming
+            ? Optional.of(new WarmUp(LocalDate.of(2026, 1, 1), List.of(1), Optional.empty()))
+            : Optional.empty(),
+        Optional.empty());
   }
 
   /**

@@ -502,6 +502,7 @@ class SendGateTest {
                   "other", 4, Optional.empty(), one.config().port()),
               4,
               List.of(),
+              List.of(),
               one.receivers(),
               one.shares(),
               one.blocklistPause());

@@ -81,7 +81,12 @@ class ProxiedSourceTest {
   }
 
   private static PoolSource local() {
-    return new PoolSource(InetAddress.ofLiteral(LOCAL), Optional.empty(), 1, Optional.empty());
+    return new PoolSource(
+        InetAddress.ofLiteral(LOCAL).getHostAddress(),
+        Optional.empty(),
+        1,
+        Optional.empty(),
+        Optional.empty());
   }
 
   private SmtpSink.Options sink() {

@@ -128,6 +128,7 @@ class SourcePoolTest {
             whole.config(),
             0,
             List.of(),
+            List.of(),
             whole.receivers(),
             whole.shares(),
             whole.blocklistPause());

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +46,9 @@ class SharedEventReaderTest {
         1,
         TIMEOUT,
         List.of(),
-        SecretHeaders.NONE);
+        SecretHeaders.NONE,
+        List.of(),
+        Optional.empty());
   }
 
   private static List<MessageId> submit(Queue queue, int count) throws Exception {

@@ -160,7 +160,9 @@ class WebhookSenderTest {
         64 << 10,
         TIMEOUT,
         List.of(LOOPBACK),
-        SecretHeaders.NONE);
+        SecretHeaders.NONE,
+        List.of(),
+        Optional.empty());
   }
 
   private WebhookConfig endpoint(URI url) {
@@ -408,7 +410,9 @@ class WebhookSenderTest {
               endpoint.requestBytesMax(),
               endpoint.timeout(),
               endpoint.allowedNetworks(),
-              SecretHeaders.NONE),
+              SecretHeaders.NONE,
+              List.of(),
+              Optional.empty()),
           true);
       awaitEvents(receiver, 1);
     } finally {
@@ -452,7 +456,9 @@ class WebhookSenderTest {
               gone.requestBytesMax(),
               gone.timeout(),
               gone.allowedNetworks(),
-              SecretHeaders.NONE));
+              SecretHeaders.NONE,
+              List.of(),
+              Optional.empty()));
       Await.until(
           TIMEOUT,
           "the new URL gets the event",
@@ -744,7 +750,9 @@ class WebhookSenderTest {
                 1,
                 TIMEOUT,
                 List.of(),
-                SecretHeaders.NONE);
+                SecretHeaders.NONE,
+                List.of(),
+                Optional.empty());
         assertThat(client.send(outside, sample).failure())
             .endsWith(
                 "127.0.0.1"

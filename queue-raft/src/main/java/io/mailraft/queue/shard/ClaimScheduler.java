@@ -98,11 +98,6 @@ final class ClaimScheduler implements ShardEvents {
   /** Node of the last attempt of queued retries, the oldest entry first. */
   private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
 
-  /** Creates a scheduler for a cluster without suspensions. */
-  ClaimScheduler(ReadView view, int self, Function<String, OptionalInt> owners, Runnable wake) {
-    this(view, self, owners, () -> SuspendedTargets.NONE, wake);
-  }
-
   /**
    * @param self number of this node, which is preferred among equal nodes because its replica
    *     already has the rows

@@ -106,16 +106,6 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
 
   private final ThreadPoolExecutor thread;
 
-  /** Creates a shard whose results nobody reads. */
-  public Shard(
-      int number,
-      String self,
-      ShardSettings settings,
-      InstantSource clock,
-      ControlStateMachine control) {
-    this(number, self, settings, clock, control, new TrafficHistory(), new PeriodicTasks());
-  }
-
   /**
    * @param number number of the shard, 0 to 255
    * @param self id of this node

@@ -35,25 +35,4 @@ public record ShardSettings(
     LongSupplier laneBytesMax,
     Function<String, Set<String>> unreachedZones,
     ToIntFunction<String> weights,
-    IntSupplier shards) {
-
-  /** Settings of a shard without readers of the event stream and without a limit of lanes. */
-  public ShardSettings(
-      Duration rememberEnded,
-      Duration uploadTimeout,
-      Duration keepTimeline,
-      long timelineBytesMax,
-      Supplier<Optional<ExpirySettings>> expiry) {
-    this(
-        rememberEnded,
-        uploadTimeout,
-        keepTimeline,
-        () -> timelineBytesMax,
-        expiry,
-        Optional::empty,
-        () -> Long.MAX_VALUE,
-        node -> Set.of(),
-        _ -> 1,
-        () -> 1);
-  }
-}
+    IntSupplier shards) {}

@@ -21,8 +21,10 @@ import io.mailraft.queue.raft.NotLeaderException;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.shard.Shard;
-import io.mailraft.queue.shard.ShardSettings;
+import io.mailraft.queue.shard.TestShardSettings;
 import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -82,14 +84,16 @@ class LeaderCallsTest {
         new Shard(
             0,
             "n1",
-            new ShardSettings(
+            TestShardSettings.of(
                 Duration.ofHours(1),
                 Duration.ofHours(1),
                 Duration.ofDays(7),
                 1 << 20,
                 Optional::empty),
             InstantSource.system(),
-            new ControlStateMachine());
+            new ControlStateMachine(),
+            new TrafficHistory(),
+            new PeriodicTasks());
     shard.bind(client.group());
     return new ClaimReceiver(1, client, shard, claims -> {}, timer);
   }

@@ -12,6 +12,7 @@ import io.mailraft.api.log.Outcomes;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.Lane;
@@ -36,7 +37,8 @@ class ClaimCostTest {
     private final CountingView counting = new CountingView(store);
     private final ShardStateMachine stateMachine = new ShardStateMachine(0);
     private final ClaimScheduler scheduler =
-        new ClaimScheduler(counting, 1, source -> OptionalInt.empty(), () -> {});
+        new ClaimScheduler(
+            counting, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
     private long index;
 
     Leader(int depth) {

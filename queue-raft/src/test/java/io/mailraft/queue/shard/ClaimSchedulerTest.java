@@ -14,6 +14,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -41,7 +42,8 @@ class ClaimSchedulerTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(store, NODE, source -> OptionalInt.empty(), () -> {});
+      new ClaimScheduler(
+          store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
   private final List<DeliveryRef> received = new ArrayList<>();
   private final ClaimSession session =
       new ClaimSession() {
@@ -295,7 +297,9 @@ class ClaimSchedulerTest {
   @Test
   void i9_a_new_leader_finds_deliveries_that_were_queued_before() {
     MessageId first = store("a.example");
-    ClaimScheduler next = new ClaimScheduler(store, NODE, source -> OptionalInt.empty(), () -> {});
+    ClaimScheduler next =
+        new ClaimScheduler(
+            store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1), List.of(), session);
     assertThat(ids(next.plan().getFirst().getDeliveriesList())).containsExactly(first);
@@ -344,7 +348,11 @@ class ClaimSchedulerTest {
         };
     ClaimScheduler next =
         new ClaimScheduler(
-            new Interrupted(store, meanwhile), NODE, source -> OptionalInt.empty(), () -> {});
+            new Interrupted(store, meanwhile),
+            NODE,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1_000), List.of(), session);
     meanwhile.run();

@@ -16,6 +16,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -41,7 +42,8 @@ final class LimitedLanesTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> {});
+      new ClaimScheduler(
+          store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
   private final Map<Integer, List<DeliveryRef>> held = new TreeMap<>();
   private long index;
   private long nextStem = 1;

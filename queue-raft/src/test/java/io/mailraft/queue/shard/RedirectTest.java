@@ -21,6 +21,7 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.claim.LimitScope;
@@ -77,6 +78,7 @@ class RedirectTest {
           store,
           ONE,
           source -> source.equals(SOURCE) ? OptionalInt.of(TWO) : OptionalInt.empty(),
+          () -> SuspendedTargets.NONE,
           () -> {});
   private long index;
   private long stem = 1;

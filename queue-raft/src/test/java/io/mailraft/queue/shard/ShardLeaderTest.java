@@ -67,7 +67,7 @@ class ShardLeaderTest {
       new ShardLeader(
           group,
           stateMachine,
-          new ShardSettings(
+          TestShardSettings.of(
               Duration.ZERO, Duration.ofMinutes(1), Duration.ZERO, 1 << 20, Optional::empty),
           InstantSource.system(),
           NODE,

@@ -15,6 +15,8 @@ import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -35,10 +37,12 @@ class StalledShardTest {
       new Shard(
           0,
           "n1",
-          new ShardSettings(
+          TestShardSettings.of(
               Duration.ZERO, Duration.ofMinutes(1), Duration.ZERO, 1 << 20, Optional::empty),
           InstantSource.system(),
-          control);
+          control,
+          new TrafficHistory(),
+          new PeriodicTasks());
   private final ShardStateMachine stateMachine = (ShardStateMachine) shard.replicatedState();
   private final LocalGroup group = new LocalGroup(stateMachine);
   private final CountDownLatch resume = new CountDownLatch(1);

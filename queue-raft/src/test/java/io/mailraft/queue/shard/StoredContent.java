@@ -11,6 +11,8 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.ShardKeys;
+import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -56,10 +58,12 @@ public final class StoredContent implements AutoCloseable {
     return new Shard(
         0,
         "n1",
-        new ShardSettings(
+        TestShardSettings.of(
             Duration.ZERO, Duration.ofMinutes(1), Duration.ZERO, 1 << 20, Optional::empty),
         InstantSource.system(),
-        new ControlStateMachine());
+        new ControlStateMachine(),
+        new TrafficHistory(),
+        new PeriodicTasks());
   }
 
   private void apply(Record.Builder record) throws Exception {

@@ -8,6 +8,7 @@ import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
+import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.content.SigningContentConverter;
@@ -288,6 +289,7 @@ class DkimKeysTest {
         new SigningContentConverter(
             new DkimKeySelector(
                 keys, provided, () -> Optional.of("relay.example"), _ -> false, "n1"),
+            ContentWork.UNRECORDED,
             InstantSource.system(),
             new SimpleMeterRegistry());
     String header = "From: Ada <ada@shop.example>\r\nSubject: Hello\r\n\r\n";

@@ -302,11 +302,11 @@ final class TlsPolicyTest {
           deliver(rig, "to.example"), "tls: none, which also switches off DANE and MTA-STS", "");
       assertThat(received.getLast().secure()).isFalse();
 
-      rig.plan(Rig.plan(rig.plan().config().with(level(TlsLevel.REQUIRE))));
+      rig.plan(Rig.plan(Rig.secured(rig.plan().config(), level(TlsLevel.REQUIRE))));
       assertDelivered(deliver(rig, "other.example"), "tls: require", "");
       assertThat(received.getLast().secure()).isTrue();
 
-      rig.plan(Rig.plan(rig.plan().config().with(level(TlsLevel.VERIFY))));
+      rig.plan(Rig.plan(Rig.secured(rig.plan().config(), level(TlsLevel.VERIFY))));
       assertDeferred(deliver(rig, "other.example"), MX, "required by tls: verify");
     }
   }
@@ -328,7 +328,7 @@ final class TlsPolicyTest {
         Rig rig = Rig.to(sink.port()).messagesMax(1).tls(tls).security(unverified).start()) {
       assertDelivered(rig.deliverOne(), "tls: require", "");
       assertThat(trust.checks()).isZero();
-      rig.plan(Rig.plan(rig.plan().config().with(verified)));
+      rig.plan(Rig.plan(Rig.secured(rig.plan().config(), verified)));
       for (int i = 0; i < 8; i++) {
         assertDelivered(rig.deliverOne(), "tls: verify", "relay.example");
       }

@@ -143,6 +143,7 @@ public final class Rig implements AutoCloseable {
         zone,
         zone.connections(),
         zone.pool().sources(),
+        List.of(),
         receivers(zone, ReceiverTable.NONE),
         (counter, limit) -> limit,
         Duration.ofHours(6));
@@ -221,7 +222,7 @@ public final class Rig implements AutoCloseable {
 
     /** Sets TLS and login of the zone. */
     public Setup security(ZoneSecurity security) {
-      zone = zone.with(security);
+      zone = secured(zone, security);
       return this;
     }
 
@@ -275,6 +276,7 @@ public final class Rig implements AutoCloseable {
           zone,
           zone.connections(),
           zone.pool().sources(),
+          List.of(),
           receivers(zone, throttles),
           shares,
           blocklistPause);
@@ -553,5 +555,21 @@ public final class Rig implements AutoCloseable {
   public void close() {
     engine.close();
     assertThat(outcomes).as("unexpected outcomes").isEmpty();
+  }
+
+  /** Returns the same zone with other security. */
+  public static ZoneConfig secured(ZoneConfig zone, ZoneSecurity security) {
+    return new ZoneConfig(
+        zone.name(),
+        zone.connections(),
+        zone.hosts(),
+        zone.port(),
+        zone.routing(),
+        zone.pool(),
+        zone.throttle(),
+        zone.receivers(),
+        security,
+        zone.identity(),
+        zone.dailyLimit());
   }
 }

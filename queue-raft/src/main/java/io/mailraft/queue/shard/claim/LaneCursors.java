@@ -59,10 +59,6 @@ public final class LaneCursors {
     }
   }
 
-  LaneCursors(ReadView view) {
-    this(view, REQUEUED_MAX);
-  }
-
   LaneCursors(ReadView view, int requeuedMax) {
     this(view, requeuedMax, () -> BYTES_MAX);
   }
