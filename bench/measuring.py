@@ -118,7 +118,7 @@ class Group:
         (self.path / 'cgroup.procs').write_text(str(os.getpid()))
 
     def pids(self):
-        return [int(pid) for pid in (self.path / 'cgroup.procs').read_text().split()]
+        return [int(pid) for file in self.path.rglob('cgroup.procs') for pid in file.read_text().split()]
 
     def seconds(self):
         if self.version_1:
@@ -165,6 +165,45 @@ class Group:
                 pass
         wait_until(lambda: not self.pids(), 20, f'{self.path.name} is empty')
         self.path.rmdir()
+
+
+class Limits:
+    """Control groups that limit the memory and the CPU time of one process of a Group."""
+
+    def __init__(self, group, name, memory_mib):
+        self.version_1 = group.version_1
+        if self.version_1:
+            # If cpu and cpuacct are one hierarchy, the group is also the parent here.
+            self.cpu, self.memory = (CGROUP_2 / controller / group.path.name / name for controller in ('cpu', 'memory'))
+        else:
+            for parent in (CGROUP_2, group.path):
+                (parent / 'cgroup.subtree_control').write_text('+cpu +memory')
+            self.cpu = self.memory = group.path / name
+        self._group = group
+        for path in (self.cpu, self.memory):
+            path.mkdir(parents=True, exist_ok=True)
+        if memory_mib:
+            (self.memory / ('memory.limit_in_bytes' if self.version_1 else 'memory.max')).write_text(str(memory_mib << 20))
+            swap = self.memory / ('memory.swappiness' if self.version_1 else 'memory.swap.max')
+            if swap.exists():
+                swap.write_text('0')
+
+    def join(self):
+        """Moves the calling process into the groups; for preexec_fn."""
+        if self.version_1:
+            self._group.join()
+        for path in (self.cpu, self.memory):
+            (path / 'cgroup.procs').write_text(str(os.getpid()))
+
+    def set_cores(self, cores):
+        """Limits the CPU time in each period of 100 ms, the default of the kernel."""
+        (self.cpu / ('cpu.cfs_quota_us' if self.version_1 else 'cpu.max')).write_text(str(int(cores * 100_000)))
+
+    def remove(self):
+        for path in {self.cpu, self.memory}:
+            path.rmdir()
+            if not path.parent.samefile(self._group.path) and not any(each.is_dir() for each in path.parent.iterdir()):
+                path.parent.rmdir()
 
 
 class Sink:
@@ -352,14 +391,16 @@ class Nodes:
     ports of SMTP, HTTP and the admin API."""
 
     def __init__(self, count, directory, sink_port, java_options='', shards=1, settings='', zones='', connections=50, build=ROOT, dkim_key=None, tls=False,
-                 smtp='', replicas=None):
+                 smtp='', replicas=None, limited=False, memory_mib=0):
         """sink_port: next hop, or None for MX records; settings: additional sections of every mailraft.yaml; zones: additional zones, as YAML; connections: connection limit
         of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs;
-        smtp: additional settings of the SMTP listener; replicas: nodes that store each shard, if not the default."""
+        smtp: additional settings of the SMTP listener; replicas: nodes that store each shard, if not the default;
+        limited: whether each node has Limits; memory_mib: their limit of memory, if any."""
         self.directory = Path(directory)
         self.program = built(build)
         self.java_options = java_options
         self.group = Group(f'nodes-{count}')
+        self.limits = [Limits(self.group, f'n{n + 1}', memory_mib) for n in range(count) if limited]
         self.processes = []
         self.raft = [free_port() for _ in range(count)]
         self.ports = [free_port() for _ in range(count)]
@@ -421,7 +462,7 @@ zones:
         with (home / 'out').open('wb') as out, (home / 'err').open('ab') as err:
             self.processes[n] = subprocess.Popen(
                 [self.program, 'start', '-c', home / 'mailraft.yaml'], env=environment, stdin=subprocess.DEVNULL,
-                stdout=out, stderr=err, preexec_fn=self.group.join)
+                stdout=out, stderr=err, preexec_fn=(self.limits[n] if self.limits else self.group).join)
 
     def wait_ready(self, n, seconds=120):
         out = self.directory / f'n{n + 1}' / 'out'
@@ -499,6 +540,8 @@ zones:
                     continue
         finally:
             end(running)
+            for limits in self.limits:
+                limits.remove()
             self.group.remove()
             shutil.rmtree(self.directory, ignore_errors=True)
 
