@@ -41,7 +41,7 @@ public final class AotTraining {
   private static final int SESSIONS = 20;
 
   /** Number of messages after which the JVM has profiles of the frequently used methods. */
-  private static final int MESSAGES = 2_000;
+  private static final int MESSAGES = 6_000;
 
   private static final int BODY_BYTES_MAX = 100_000;
   private static final long SEED = 1;
@@ -82,9 +82,13 @@ public final class AotTraining {
     DeliveryLedger deliveryLedger = new DeliveryLedger();
     Map<String, NodeEnvironment> environments = new HashMap<>();
     for (int number = 1; number <= nodes; number++) {
-      // The other nodes leave the processors to the compilers of the first one.
-      String option = number == 1 ? "-XX:AOTCacheOutput=" + newCache : "-XX:TieredStopAtLevel=1";
-      environments.put("n" + number, NodeEnvironment.DEFAULT.withJavaOptions(List.of(option)));
+      // The other nodes leave the processors to the compilers of the first one. Lower thresholds
+      // give that node the profiles of a longer run.
+      List<String> options =
+          number == 1
+              ? List.of("-XX:AOTCacheOutput=" + newCache, "-XX:CompileThresholdScaling=0.3")
+              : List.of("-XX:TieredStopAtLevel=1");
+      environments.put("n" + number, NodeEnvironment.DEFAULT.withJavaOptions(options));
     }
     try (SmtpSink sink =
             SmtpSink.start(
