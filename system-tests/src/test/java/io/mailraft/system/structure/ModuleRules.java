@@ -1,14 +1,20 @@
 package io.mailraft.system.structure;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import java.lang.invoke.MethodHandles;
+import java.net.http.HttpClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -18,11 +24,14 @@ import java.util.stream.Stream;
 
 /** Rules for the imports of each module, as docs/internals/design.md lists them. */
 final class ModuleRules {
-  /** Modules that a module may import, and the reason. */
-  private record Imports(String module, List<String> allowed, String because) {
-    /** Returns the imports of a module that may use all modules before it in {@link #SERVER}. */
-    static Imports ofServer(String module, String because) {
-      return new Imports(module, SERVER.subList(0, SERVER.indexOf(module)), because);
+  /** Packages that a module may import, separated by blanks. Two dots include the subpackages. */
+  private record Imports(String module, String packages) {
+    List<String> allowed(String root) {
+      return Splitter.on(CharMatcher.whitespace())
+          .omitEmptyStrings()
+          .splitToStream(packages)
+          .map(name -> root + "." + name)
+          .toList();
     }
   }
 
@@ -52,43 +61,83 @@ final class ModuleRules {
 
   private static final List<Imports> IMPORTS =
       List.of(
-          new Imports("api", List.of(), "formats must not depend on other modules"),
-          new Imports("plugin", List.of(), "plugins must not depend on the rest of the program"),
-          new Imports("runtime", List.of(), "all modules can use it"),
+          new Imports("api", ""),
+          new Imports("plugin", ""),
+          new Imports("runtime", ""),
+          new Imports("config", "runtime.."),
+          new Imports("router", "config.."),
+          new Imports("mail", "plugin.. runtime.. config.. router.."),
+          new Imports("queue", "api.. runtime.. config.."),
+          new Imports("delivery", "runtime.. config.. router.. mail.."),
           new Imports(
-              "config", List.of("runtime"), "settings are read without the rest of the program"),
-          new Imports("router", List.of("config"), "the router has only pure functions"),
+              "security",
+              """
+              api.. runtime.. config.. mail.. queue queue.control queue.model queue.operation
+              queue.raft.auth queue.raft.member queue.recovery queue.replica queue.shard.row
+              delivery delivery.content delivery.dkim delivery.dns delivery.route
+              """),
           new Imports(
-              "mail",
-              List.of("runtime", "config", "router", "plugin"),
-              "the syntax of mail needs no connections and no queue"),
+              "policy",
+              """
+              api.. plugin.. runtime.. config.. router.. mail.. queue queue.control queue.model
+              queue.operation queue.replica queue.shard.row queue.submit delivery delivery.engine
+              delivery.reply security security.account security.auth security.dkim
+              security.secrets
+              """),
           new Imports(
-              "queue",
-              List.of("runtime", "config", "api"),
-              "the queue replicates mail; it does not route or deliver it"),
+              "ingress",
+              """
+              api.. plugin.. runtime.. config.. router.. mail.. queue queue.control queue.grants
+              queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
+              queue.statistics queue.store queue.submit security.account security.auth policy
+              policy.hook policy.srs policy.suppression
+              """),
           new Imports(
-              "delivery",
-              List.of("runtime", "config", "router", "mail"),
-              "delivery declares the interfaces that it needs, and is tested without the queue"),
-          new Imports("testkit", List.of("api"), "test clusters use the public API only"),
+              "feedback",
+              """
+              api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
+              queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
+              queue.submit delivery delivery.dns delivery.reply delivery.tls security
+              security.account security.auth security.secrets policy policy.hook policy.srs
+              policy.suppression ingress ingress.http.server ingress.http.submission
+              ingress.http.v1 ingress.http.v1.events ingress.json ingress.smtp ingress.submission
+              """),
           new Imports(
-              "torture", List.of("api", "testkit"), "faults and checks use the public API only"),
-          Imports.ofServer("security", "accounts and keys do not depend on their users"),
-          Imports.ofServer("policy", "hooks see the same message from each listener"),
-          Imports.ofServer("ingress", "accepting mail does not depend on its results"),
-          Imports.ofServer("feedback", "senders get results without the admin API"),
-          Imports.ofServer("admin", "no other part of the server depends on the admin API"),
-          Imports.ofServer("node", "the server does not need the command line"),
+              "admin",
+              """
+              api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
+              queue.health queue.model queue.operation queue.query queue.raft queue.raft.member
+              queue.recovery queue.replica queue.selection queue.shard queue.shard.row
+              queue.statistics queue.store queue.submit queue.traffic delivery delivery.dkim
+              delivery.dns delivery.engine delivery.reach delivery.reply delivery.route
+              delivery.status delivery.trace security security.account security.auth security.dkim
+              security.join security.secrets policy policy.hook policy.rewriting policy.script
+              policy.srs policy.suppression ingress ingress.http ingress.http.connection
+              ingress.http.server ingress.http.submission ingress.http.v1 ingress.http.v1.events
+              ingress.json ingress.smtp ingress.submission feedback feedback.log feedback.webhook
+              """),
           new Imports(
-              "ops",
-              List.of("runtime", "api", "config", "testkit"),
-              "commands use the public API, and find it by a node's settings; the demo uses the"
-                  + " test clusters"));
+              "node",
+              """
+              api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
+              queue.health queue.model queue.operation queue.raft queue.raft.auth queue.raft.host
+              queue.raft.member queue.recovery queue.replica queue.shard queue.shard.claim
+              queue.shard.row queue.statistics queue.store queue.submit delivery delivery.content
+              delivery.dns delivery.engine delivery.outcome delivery.reach delivery.reply
+              delivery.route delivery.tls security security.account security.auth security.join
+              security.secrets policy policy.hook policy.hook.plugin policy.http policy.poison
+              policy.srs ingress ingress.submission feedback feedback.log feedback.report
+              feedback.unsubscribe admin admin.audit admin.check admin.diagnose admin.document
+              admin.log admin.metrics admin.server admin.watchdog
+              """),
+          new Imports("testkit", "api.."),
+          new Imports("ops", "api.. runtime.. config.. testkit.."),
+          new Imports("torture", "api.. testkit.."));
 
   private static final List<LibraryOwner> LIBRARY_OWNERS =
       List.of(
           new LibraryOwner("queue", "org.apache.ratis..", "only the queue replicates"),
-          new LibraryOwner("queue", "org.rocksdb..", "only the queue stores"),
+          new LibraryOwner("queue.store", "org.rocksdb..", "other code uses the interface Store"),
           new LibraryOwner("ingress", "org.subethamail..", "only listeners receive SMTP"),
           new LibraryOwner(
               "config", "org.snakeyaml..", "YAML is parsed in one place, with limits"));
@@ -135,21 +184,17 @@ final class ModuleRules {
   static List<ArchRule> modules(String root) {
     List<ArchRule> rules = new ArrayList<>();
     for (Imports imports : IMPORTS) {
-      String[] others =
-          IMPORTS.stream()
-              .map(Imports::module)
-              .filter(
-                  module -> !module.equals(imports.module()) && !imports.allowed().contains(module))
-              .map(module -> root + "." + module + "..")
-              .toArray(String[]::new);
+      String own = root + "." + imports.module() + "..";
+      String[] allowed =
+          Stream.concat(Stream.of(own), imports.allowed(root).stream()).toArray(String[]::new);
       rules.add(
           noClasses()
               .that()
-              .resideInAPackage(root + "." + imports.module() + "..")
+              .resideInAPackage(own)
               .should()
-              .dependOnClassesThat()
-              .resideInAnyPackage(others)
-              .because(imports.because())
+              .dependOnClassesThat(
+                  resideInAPackage(root + "..").and(resideOutsideOfPackages(allowed)))
+              .because("ModuleRules lists the packages that each module needs")
               .allowEmptyShould(true));
     }
     String[] known =
@@ -164,6 +209,65 @@ final class ModuleRules {
             .resideInAnyPackage(known)
             .because("a package outside of the known modules would have no rules"));
     return rules;
+  }
+
+  /** Returns the allowed imports that no class needs. */
+  static List<String> unusedImports(String root, JavaClasses classes) {
+    List<String> unused = new ArrayList<>();
+    for (Imports imports : IMPORTS) {
+      Set<JavaClass> used =
+          classes.stream()
+              .filter(resideInAPackage(root + "." + imports.module() + ".."))
+              .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+              .map(Dependency::getTargetClass)
+              .collect(Collectors.toSet());
+      imports.allowed(root).stream()
+          .filter(name -> used.stream().noneMatch(resideInAPackage(name)))
+          .forEach(name -> unused.add(imports.module() + " -> " + name));
+    }
+    return unused;
+  }
+
+  /** Returns the rules that keep Raft apart, and that each shared mechanism has one entry. */
+  static List<ArchRule> boundaries(String root) {
+    String[] replication = {root + ".queue.raft..", root + ".queue.store.."};
+    return List.of(
+        noClasses()
+            .that()
+            .resideInAnyPackage(replication)
+            .should()
+            .dependOnClassesThat(
+                resideInAPackage(root + ".queue..").and(resideOutsideOfPackages(replication)))
+            .because("Raft and the store work without the queue"),
+        noClasses()
+            .that()
+            .resideOutsideOfPackages(root + ".node..", root + ".queue")
+            .and()
+            .haveNameNotMatching(".*(Module|NodeContext)")
+            .should()
+            .dependOnClassesThat()
+            .haveFullyQualifiedName(root + ".queue.Queue")
+            .because("only the wiring needs more than one interface of the queue"),
+        noClasses()
+            .that()
+            .doNotHaveSimpleName("HeapShare")
+            .should()
+            .callMethod(Runtime.class, "maxMemory")
+            .because("HeapShare has all shares of the heap"),
+        noClasses()
+            .that()
+            .resideInAnyPackage(server(root))
+            .and()
+            .doNotHaveSimpleName("HttpClients")
+            .should()
+            .callMethod(HttpClient.class, "newBuilder")
+            .orShould()
+            .callMethod(HttpClient.class, "newHttpClient")
+            .because("HttpClients applies node.authorities and the limits of certificates"));
+  }
+
+  private static String[] server(String root) {
+    return SERVER.stream().map(module -> root + "." + module + "..").toArray(String[]::new);
   }
 
   /** Returns the rules for imports of libraries. */
@@ -220,8 +324,7 @@ final class ModuleRules {
             "newSingleThreadScheduledExecutor");
     return noClasses()
         .that()
-        .resideInAnyPackage(
-            SERVER.stream().map(module -> root + "." + module + "..").toArray(String[]::new))
+        .resideInAnyPackage(server(root))
         .and(
             DescribedPredicate.describe(
                 "are not exempt", type -> !exempt.contains(type.getSimpleName())))

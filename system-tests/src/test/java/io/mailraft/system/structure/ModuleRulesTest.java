@@ -43,6 +43,22 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void modules_need_all_their_allowed_imports() {
+    assertThat(ModuleRules.unusedImports(ROOT, PROGRAM)).isEmpty();
+    assertThat(ModuleRules.unusedImports(SAMPLES, new ClassFileImporter().importPackages(SAMPLES)))
+        .contains("node -> " + SAMPLES + ".admin")
+        .doesNotContain("node -> " + SAMPLES + ".queue");
+  }
+
+  @Test
+  void no_class_bypasses_a_boundary() {
+    assertThat(violations(ModuleRules.boundaries(ROOT), PROGRAM)).isEmpty();
+    JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES);
+    assertThat(ModuleRules.boundaries(SAMPLES))
+        .allSatisfy(rule -> assertThat(violations(List.of(rule), samples)).isNotEmpty());
+  }
+
+  @Test
   void some_libraries_are_used_by_one_module_only() {
     assertThat(violations(ModuleRules.libraries(ROOT), PROGRAM)).isEmpty();
   }
