@@ -84,6 +84,10 @@ public final class KeyedPermits {
 
   private boolean admits(String key, int keyMax) {
     boolean fits = used < max && held(key) < keyMax;
+    if (fits && used < FEW) {
+      share.ifPresent(heap -> heap.add(bytesEach)); // Health checks need their listener.
+      return true;
+    }
     return share.map(heap -> heap.admits(fits && heap.tryReserve(bytesEach))).orElse(fits);
   }
 

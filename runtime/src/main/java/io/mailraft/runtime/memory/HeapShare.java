@@ -110,9 +110,10 @@ public enum HeapShare {
     return true;
   }
 
-  /** Like {@link #tryReserve(long)}, but leaves a quarter of {@link #CLIENTS} to usual mail. */
+  /** Like {@link #tryReserve(long)}, but a busy share leaves a quarter of {@link #CLIENTS} free. */
   public boolean tryReserveExtra(long bytes) {
-    return tryReserve(bytes, CLIENTS.limit() / 4 * 3);
+    boolean isBusy = reserved.get() + bytes > limit() / 8;
+    return tryReserve(bytes, isBusy ? CLIENTS.limit() / 4 * 3 : CLIENTS.limit());
   }
 
   /** Counts memory that cannot be refused. */

@@ -66,7 +66,11 @@ class HeapShareTest {
         releases.add(reservation::close);
       }
     }
-    assertThat(HeapShare.CLIENTS.used()).isBetween(46 * piece, 48 * piece);
+    assertThat(HeapShare.CLIENTS.used()).isBetween(46 * piece, 50 * piece);
+
+    HeapReservation report = new HeapBudget(HeapShare.REPORTS).share("other");
+    assertThat(report.take(piece / 4)).isEqualTo(HeapReservation.Result.TAKEN);
+    report.close();
 
     KeyedPermits connections = new KeyedPermits(1000, HeapShare.HTTP_CONNECTIONS, piece);
     for (int client = 0; client < 128; client++) {
@@ -74,6 +78,9 @@ class HeapShareTest {
     }
     assertThat(HeapShare.CLIENTS.used()).isBetween(63 * piece, 64 * piece);
     assertThat(HeapShare.HTTP_CONNECTIONS.refusals()).isGreaterThan(100);
+
+    KeyedPermits healthChecks = new KeyedPermits(1000, HeapShare.HTTP_CONNECTIONS, piece);
+    releases.add(healthChecks.acquire("probe").orElseThrow()::release);
 
     releases.forEach(Runnable::run);
     assertThat(HeapShare.CLIENTS.used()).isZero();
