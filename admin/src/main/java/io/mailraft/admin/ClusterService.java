@@ -249,7 +249,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         request.getTimeoutMillis() == 0
             ? CHECKSUM_TIMEOUT
             : Duration.ofMillis(request.getTimeoutMillis());
-    List<ReplicaChecksum> checksums = queue.verifyState(timeout);
+    List<ReplicaChecksum> checksums = queue.health().verifyState(timeout);
     VerifyStateResponse.Builder response = VerifyStateResponse.newBuilder();
     for (ReplicaChecksum checksum : checksums) {
       response.addReplicas(

@@ -29,12 +29,6 @@ public interface ClusterMembership extends ClusterControl {
   int formatLevel();
 
   /**
-   * Returns the nodes, with their versions, that are too old for the newest format level; empty if
-   * there are none.
-   */
-  String olderNodes();
-
-  /**
    * Writes the applied state of the control group to disk. After a crash, this node can then read
    * that state before the cluster has a leader. Waits for the disk.
    */

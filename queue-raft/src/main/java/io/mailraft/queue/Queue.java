@@ -38,7 +38,6 @@ import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.model.QueueSettings;
-import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.ClusterDocuments;
@@ -68,7 +67,6 @@ import io.mailraft.queue.replica.MessageContent;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.NodeRequests;
 import io.mailraft.queue.replica.RecordCompatibility;
-import io.mailraft.queue.replica.ReplicaComparison;
 import io.mailraft.queue.replica.ReplicaFreshness;
 import io.mailraft.queue.replica.ReplicaHealth;
 import io.mailraft.queue.replica.ShardAvailability;
@@ -442,10 +440,7 @@ public final class Queue
   private void join() {
     try {
       replicas.awaitClock(); // Message ids and new mail need the right time.
-      long deadline = System.nanoTime() + settings.cluster().leaseTerm().toNanos();
-      while (journal.openCount() > 0 && System.nanoTime() - deadline < 0) {
-        TimeUnit.MILLISECONDS.sleep(10); // Polling is enough for a single wait at startup.
-      }
+      var _ = awaitConfirmed(settings.cluster().leaseTerm());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return;
@@ -543,11 +538,6 @@ public final class Queue
   }
 
   @Override
-  public Optional<String> leader(MessageId id) {
-    return replicas.groups().get(id.shard() + 1).leader();
-  }
-
-  @Override
   public CompletableFuture<Explained> explain(String node, Explain request) {
     return replicas.peerService(node).explain(request);
   }
@@ -622,11 +612,6 @@ public final class Queue
         .message(id)
         .map(StoredMessage::getIncidents)
         .orElse(StoredIncidents.getDefaultInstance());
-  }
-
-  @Override
-  public int heldAsPoison() {
-    return replicas.shards().stream().mapToInt(Shard::heldAsPoison).sum();
   }
 
   /** Tests unreachable receivers of the shards that this node leads. Called once a second. */
@@ -872,11 +857,6 @@ public final class Queue
   }
 
   @Override
-  public String olderNodes() {
-    return replicas.known().olderNodes();
-  }
-
-  @Override
   public long freeDiskBytes() {
     return disk.freeBytes();
   }
@@ -942,11 +922,6 @@ public final class Queue
             + (unreachable.isEmpty() ? "" : "; unreachable: " + String.join(", ", unreachable)));
   }
 
-  @Override
-  public List<ReplicaChecksum> verifyState(Duration timeout) {
-    return new ReplicaComparison(replicas, replicas.members().addresses().keySet()).take(timeout);
-  }
-
   /** Rejects new uploads. Open uploads can still be completed. */
   public void stopAccepting() {
     accepting = false;
@@ -959,7 +934,7 @@ public final class Queue
       if (System.nanoTime() - deadline >= 0) {
         return false;
       }
-      TimeUnit.MILLISECONDS.sleep(10); // Polling is enough for a single wait at shutdown.
+      TimeUnit.MILLISECONDS.sleep(10); // Polling is enough for the start and the stop.
     }
     return true;
   }

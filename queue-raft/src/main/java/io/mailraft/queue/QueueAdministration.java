@@ -6,7 +6,6 @@ import io.mailraft.api.link.Explained;
 import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.operation.DocumentConfirmation;
 import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.queue.recovery.ShardRecovery;
@@ -14,9 +13,7 @@ import io.mailraft.queue.selection.QueueScans;
 import io.mailraft.queue.selection.SelectionList;
 import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.statistics.StatisticsCollector;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** What only the admin API needs, in addition to the other views. Thread-safe. */
@@ -39,17 +36,8 @@ public interface QueueAdministration extends ClusterMembership, QueueMessages, Q
   /** Returns the scans that count the queue by age, site, source and account. */
   QueueScans scans();
 
-  /**
-   * Returns the checksums of all replicas, which the replicas of a group compute at the same log
-   * index (I8). Replicas that do not answer before the timeout have an error instead.
-   */
-  List<ReplicaChecksum> verifyState(Duration timeout);
-
   /** See {@link StatisticsCollector#addSamples}. */
   void addSampleStatistics(List<SampleStatistics> samples) throws QueueException;
-
-  /** Returns the node that leads the shard of a message; empty if the leader is unknown. */
-  Optional<String> leader(MessageId id);
 
   /** Asks a node what a delivery waits for. Completes exceptionally if the node is unreachable. */
   CompletableFuture<Explained> explain(String node, Explain request);

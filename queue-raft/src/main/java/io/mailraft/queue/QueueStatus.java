@@ -38,9 +38,6 @@ public interface QueueStatus extends ClusterControl {
   /** Returns the number of claims of this node whose outcome is not confirmed yet. */
   int held();
 
-  /** Returns the number of deliveries that are held as poison, in the replicas of this node. */
-  int heldAsPoison();
-
   /** Returns the number of outcomes that the shards have not confirmed yet. */
   int unconfirmedOutcomes();
 

@@ -58,7 +58,7 @@ final class MembershipChangeTest {
         cluster.sink(node).manner(Sink.Manner.DELIVER);
         cluster.awaitState(node, Member.State.ACTIVE);
       }
-      assertThat(cluster.queue("n1").verifyState(TestTimeout.MAX))
+      assertThat(cluster.queue("n1").health().verifyState(TestTimeout.MAX))
           .hasSize(20)
           .allMatch(replica -> replica.error().isEmpty());
       for (String node : List.of("n1", "n4", "n2", "n5")) {
@@ -187,7 +187,7 @@ final class MembershipChangeTest {
       }
       cluster.join("n2", Optional.empty());
       cluster.awaitState("n2", Member.State.ACTIVE);
-      assertThat(first.verifyState(TestTimeout.MAX).stream().map(ReplicaChecksum::digest))
+      assertThat(first.health().verifyState(TestTimeout.MAX).stream().map(ReplicaChecksum::digest))
           .hasSize(4)
           .doesNotContain("");
       cluster.sink("n2").manner(Sink.Manner.DELIVER);

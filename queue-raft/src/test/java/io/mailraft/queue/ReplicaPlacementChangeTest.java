@@ -108,7 +108,7 @@ final class ReplicaPlacementChangeTest {
       awaitDelivered(cluster);
       cluster.start("n3");
       cluster.awaitShards(3);
-      assertThat(cluster.queue("n2").verifyState(TestTimeout.MAX))
+      assertThat(cluster.queue("n2").health().verifyState(TestTimeout.MAX))
           .hasSize(4 + 3 * 3)
           .allMatch(replica -> replica.error().isEmpty());
     }

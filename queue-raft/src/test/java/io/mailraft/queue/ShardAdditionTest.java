@@ -52,7 +52,7 @@ final class ShardAdditionTest {
       cluster.start("n1");
       cluster.awaitEmpty();
       assertThat(cluster.delivered()).isEqualTo(messages);
-      assertThat(cluster.queue("n1").verifyState(TestTimeout.MAX))
+      assertThat(cluster.queue("n1").health().verifyState(TestTimeout.MAX))
           .hasSize(12)
           .allMatch(replica -> replica.error().isEmpty());
     }

@@ -426,7 +426,7 @@ public final class WhyRpc {
     if (servers.isEmpty()) {
       return new Explanation(row, List.of(unserved(zone, assignment)), List.of());
     }
-    Optional<String> leader = queue.leader(row.id());
+    Optional<String> leader = queue.health().leader(row.id());
     Set<String> queried =
         servers.stream()
             .map(Assignments.Share::node)

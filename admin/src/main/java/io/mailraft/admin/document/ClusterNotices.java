@@ -43,7 +43,7 @@ public final class ClusterNotices {
                 all.add(
                     "the next hop of zone %s accepts no mail, so the mail waits: %s"
                         .formatted(zone, reply)));
-    String olderNodes = queue.olderNodes();
+    String olderNodes = queue.health().olderNodes();
     if (!olderNodes.isEmpty()) {
       all.add(
           "new features of version "

@@ -101,7 +101,7 @@ public final class NodeMetrics {
             q -> openDeliveries(q, q.cluster().targets().zones()))
         .description("open deliveries of zones that an operator has suspended")
         .register(registry);
-    Gauge.builder("mailraft.poison.deliveries", queue, QueueAdministration::heldAsPoison)
+    Gauge.builder("mailraft.poison.deliveries", queue.health()::heldAsPoison)
         .description(
             "deliveries that are held because nodes crashed or stalled during their attempts")
         .register(registry);

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.smtp;
 
+import com.google.common.collect.Comparators;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.ReplyAction;
@@ -220,9 +221,7 @@ final class SmtpHandshake implements ConnectionPhase {
     // The connection's own deadline also covers the handshake.
     handler.setHandshakeTimeoutMillis(0);
     connection.deadline(
-        settings.get(ReceiverKey.COMMAND_TIMEOUT).compareTo(HANDSHAKE_TIMEOUT_MAX) < 0
-            ? settings.get(ReceiverKey.COMMAND_TIMEOUT)
-            : HANDSHAKE_TIMEOUT_MAX);
+        Comparators.min(settings.get(ReceiverKey.COMMAND_TIMEOUT), HANDSHAKE_TIMEOUT_MAX));
     connection.secure(handler);
   }
 

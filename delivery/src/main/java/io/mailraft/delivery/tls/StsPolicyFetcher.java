@@ -3,6 +3,7 @@ package io.mailraft.delivery.tls;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
+import io.mailraft.runtime.file.BlockInputStream;
 import io.mailraft.runtime.tls.ChainLimits;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -221,20 +222,14 @@ final class StsPolicyFetcher implements AutoCloseable {
     public InputStream getInputStream() throws IOException {
       InputStream in = super.getInputStream();
       // No FilterInputStream: at a close, the JDK skips input for as long as some is available.
-      return new InputStream() {
+      return new BlockInputStream() {
         @Override
         public void close() throws IOException {
           in.close();
         }
 
         @Override
-        public int read() throws IOException {
-          count(1);
-          return in.read();
-        }
-
-        @Override
-        public int read(byte[] buffer, int offset, int length) throws IOException {
+        protected int readBlock(byte[] buffer, int offset, int length) throws IOException {
           int bytes = in.read(buffer, offset, length);
           count(Math.max(0, bytes));
           return bytes;

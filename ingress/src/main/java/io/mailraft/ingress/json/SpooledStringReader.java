@@ -3,12 +3,12 @@ package io.mailraft.ingress.json;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.runtime.file.BlockInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -18,7 +18,7 @@ import java.util.Optional;
  *
  * <p>This class also checks the encoding and the size of the text.
  */
-final class SpooledStringReader extends InputStream {
+final class SpooledStringReader extends BlockInputStream {
   /** Limit of a string that remains in the text, in raw bytes. */
   static final int SHORT_BYTES_MAX = 4 << 10;
 
@@ -71,14 +71,7 @@ final class SpooledStringReader extends InputStream {
   }
 
   @Override
-  public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-  }
-
-  @Override
-  public int read(byte[] to, int offset, int count) throws IOException {
-    Objects.checkFromIndexSize(offset, count, to.length);
+  protected int readBlock(byte[] to, int offset, int count) throws IOException {
     while (outStart == outEnd) {
       if (!fill()) {
         return -1;

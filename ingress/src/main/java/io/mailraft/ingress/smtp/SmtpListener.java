@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp;
 
+import com.google.common.collect.Comparators;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.ingress.submission.SubmissionContext;
@@ -72,10 +73,7 @@ public final class SmtpListener implements AutoCloseable {
             config, submissionContext, domains, events, security, new RefusalLines(config.name()));
     this.connectionsMax = Math.min(config.maxConnections(), connectionsMax);
     this.limiter = new ConnectionLimiter(config, this.connectionsMax);
-    Duration shortestTimeout =
-        config.commandTimeout().compareTo(config.dataTimeout()) < 0
-            ? config.commandTimeout()
-            : config.dataTimeout();
+    Duration shortestTimeout = Comparators.min(config.commandTimeout(), config.dataTimeout());
     this.deadlines = new ReadDeadlines(sockets, shortestTimeout);
   }
 

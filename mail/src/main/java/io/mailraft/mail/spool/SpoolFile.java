@@ -1,5 +1,6 @@
 package io.mailraft.mail.spool;
 
+import io.mailraft.runtime.file.BlockInputStream;
 import io.mailraft.runtime.task.Turn;
 import java.io.EOFException;
 import java.io.IOException;
@@ -188,7 +189,7 @@ public final class SpoolFile implements AutoCloseable {
     }
   }
 
-  private final class Reader extends InputStream {
+  private final class Reader extends BlockInputStream {
     private final Turn turn = new Turn();
     private final long end;
     private long position;
@@ -199,17 +200,7 @@ public final class SpoolFile implements AutoCloseable {
     }
 
     @Override
-    public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
-
-    @Override
-    public int read(byte[] to, int offset, int count) throws IOException {
-      Objects.checkFromIndexSize(offset, count, to.length);
-      if (count == 0) {
-        return 0;
-      }
+    protected int readBlock(byte[] to, int offset, int count) throws IOException {
       if (position == end) {
         return -1;
       }

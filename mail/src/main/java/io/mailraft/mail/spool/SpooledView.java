@@ -1,11 +1,11 @@
 package io.mailraft.mail.spool;
 
+import io.mailraft.runtime.file.BlockInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.util.Objects;
 
 /**
  * View of the content of a complete {@link SpoolFile} for threads that can be interrupted. An
@@ -33,7 +33,7 @@ public final class SpooledView {
     return head.byteSize() == 0 ? rest : new SequenceInputStream(new Mapped(head), rest);
   }
 
-  private static final class Mapped extends InputStream {
+  private static final class Mapped extends BlockInputStream {
     private final MemorySegment content;
     private long position;
 
@@ -42,18 +42,7 @@ public final class SpooledView {
     }
 
     @Override
-    public int read() {
-      return position == content.byteSize()
-          ? -1
-          : content.get(ValueLayout.JAVA_BYTE, position++) & 0xff;
-    }
-
-    @Override
-    public int read(byte[] to, int offset, int count) {
-      Objects.checkFromIndexSize(offset, count, to.length);
-      if (count == 0) {
-        return 0;
-      }
+    protected int readBlock(byte[] to, int offset, int count) {
       int step = (int) Math.min(count, content.byteSize() - position);
       if (step == 0) {
         return -1;

@@ -2,6 +2,7 @@ package io.mailraft.ops.backup;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.mailraft.runtime.file.BlockInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -169,7 +170,7 @@ final class BackupCipher {
     }
   }
 
-  private final class Decrypting extends InputStream {
+  private final class Decrypting extends BlockInputStream {
     private final InputStream file;
     private ByteBuffer segment = ByteBuffer.allocate(0);
     private long number;
@@ -180,15 +181,7 @@ final class BackupCipher {
     }
 
     @Override
-    public int read() throws IOException {
-      return fill() ? Byte.toUnsignedInt(segment.get()) : -1;
-    }
-
-    @Override
-    public int read(byte[] bytes, int offset, int length) throws IOException {
-      if (length == 0) {
-        return 0;
-      }
+    protected int readBlock(byte[] bytes, int offset, int length) throws IOException {
       if (!fill()) {
         return -1;
       }

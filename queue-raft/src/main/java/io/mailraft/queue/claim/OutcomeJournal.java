@@ -1,7 +1,7 @@
 package io.mailraft.queue.claim;
 
 import io.mailraft.api.log.Outcomes;
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -304,7 +304,7 @@ public final class OutcomeJournal implements AutoCloseable {
 
   private static List<Outcomes> read(Path file) throws IOException {
     List<Outcomes> found = new ArrayList<>();
-    ByteBuffer bytes = ByteBuffer.wrap(SmallFile.read(file));
+    ByteBuffer bytes = ByteBuffer.wrap(DurableFiles.read(file));
     while (bytes.hasRemaining()) {
       int start = bytes.position();
       Optional<byte[]> record = next(bytes);

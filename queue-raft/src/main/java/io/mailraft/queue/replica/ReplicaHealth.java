@@ -3,6 +3,8 @@ package io.mailraft.queue.replica;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.health.SharedSettings;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.group.GroupClock;
@@ -154,5 +156,31 @@ public final class ReplicaHealth {
    */
   public void onCommitted(ObjLongConsumer<String> listener) {
     replicas.host().onCommitted(listener);
+  }
+
+  /** Returns the number of deliveries that are held as poison, in the replicas of this node. */
+  public int heldAsPoison() {
+    return replicas.shards().stream().mapToInt(Shard::heldAsPoison).sum();
+  }
+
+  /**
+   * Returns the nodes, with their versions, that are too old for the newest format level; empty if
+   * there are none.
+   */
+  public String olderNodes() {
+    return replicas.known().olderNodes();
+  }
+
+  /**
+   * Returns the checksums of all replicas, which the replicas of a group compute at the same log
+   * index (I8). Replicas that do not answer before the timeout have an error instead.
+   */
+  public List<ReplicaChecksum> verifyState(Duration timeout) {
+    return new ReplicaComparison(replicas, replicas.members().addresses().keySet()).take(timeout);
+  }
+
+  /** Returns the node that leads the shard of a message; empty if the leader is unknown. */
+  public Optional<String> leader(MessageId id) {
+    return replicas.groups().get(id.shard() + 1).leader();
   }
 }

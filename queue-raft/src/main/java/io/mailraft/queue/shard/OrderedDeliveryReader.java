@@ -138,7 +138,7 @@ public final class OrderedDeliveryReader {
         }
         return true;
       }
-      StoredDelivery delivery = delivery(id, value);
+      StoredDelivery delivery = ShardReader.parse(id, value);
       if (DeliveryTable.isOpen(delivery.getState())) {
         rows.add(new Row(id, message.row(), delivery, false));
         if (rows.size() >= limit) {
@@ -294,9 +294,5 @@ public final class OrderedDeliveryReader {
 
   private static Message message(MessageId id, byte[] value) {
     return new Message(id, Rows.parse(StoredMessage.parser(), value, "row of message", id));
-  }
-
-  private static StoredDelivery delivery(DeliveryId id, byte[] value) {
-    return Rows.parse(StoredDelivery.parser(), value, "row of delivery", id);
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.link.DomainLimit;
 import io.mailraft.api.link.Reason;
@@ -146,10 +147,7 @@ final class ShardLeader implements AutoCloseable {
             record -> open && await(record).isPresent());
     this.controlIndex = controlIndex;
     this.control = control;
-    this.cleanupInterval =
-        settings.uploadTimeout().compareTo(CLEANUP_INTERVAL_MAX) < 0
-            ? settings.uploadTimeout()
-            : CLEANUP_INTERVAL_MAX;
+    this.cleanupInterval = Comparators.min(settings.uploadTimeout(), CLEANUP_INTERVAL_MAX);
   }
 
   void start() {

@@ -381,7 +381,7 @@ public final class ShardReader {
         && Arrays.equals(value, 0, prefix.length, prefix, 0, prefix.length);
   }
 
-  private static StoredDelivery parse(DeliveryId id, byte[] value) {
+  static StoredDelivery parse(DeliveryId id, byte[] value) {
     return Rows.parse(StoredDelivery.parser(), value, "row of delivery", id);
   }
 

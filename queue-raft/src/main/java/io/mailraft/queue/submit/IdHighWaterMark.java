@@ -1,6 +1,6 @@
 package io.mailraft.queue.submit;
 
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ public final class IdHighWaterMark {
    */
   public static IdHighWaterMark open(Path file, boolean used) throws IOException {
     if (Files.exists(file)) {
-      byte[] bytes = SmallFile.read(file);
+      byte[] bytes = DurableFiles.read(file);
       long millis = bytes.length == Long.BYTES ? ByteBuffer.wrap(bytes).getLong() : 0;
       if (millis > 0 && millis <= MILLIS_MAX) {
         return new IdHighWaterMark(file, millis, false);
@@ -85,7 +85,7 @@ public final class IdHighWaterMark {
    * @throws IOException if the new mark could not be written; the old mark is then still valid
    */
   void move(long toMillis) throws IOException {
-    SmallFile.replace(file, ByteBuffer.allocate(Long.BYTES).putLong(toMillis).flip());
+    DurableFiles.replace(file, ByteBuffer.allocate(Long.BYTES).putLong(toMillis).flip());
     synchronized (this) {
       millis = toMillis;
     }

@@ -1,7 +1,7 @@
 package io.mailraft.queue.traffic;
 
 import io.mailraft.api.local.SavedTraffic;
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ public final class TrafficFile implements AutoCloseable {
     if (Files.exists(file)) {
       try {
         return new TrafficFile(
-            file, new TrafficHistory(SavedTraffic.parseFrom(SmallFile.read(file))));
+            file, new TrafficHistory(SavedTraffic.parseFrom(DurableFiles.read(file))));
       } catch (IOException e) {
         LOG.warn("rates of the last hour are lost, counting again error=\"{}\"", e.getMessage());
       }
@@ -51,7 +51,7 @@ public final class TrafficFile implements AutoCloseable {
   private synchronized void save() throws IOException {
     SavedTraffic now = history.save();
     if (!now.equals(last)) {
-      SmallFile.replace(file, ByteBuffer.wrap(now.toByteArray()));
+      DurableFiles.replace(file, ByteBuffer.wrap(now.toByteArray()));
       last = now;
     }
   }

@@ -90,7 +90,7 @@ final class BackupRestorerTest {
       checkCursors(queue, oldCursor);
       queue.operations().apply(new OperationRequest(Operation.CANCEL, "test"), partly, 2);
       QueueCluster.await("end of the message", () -> queue.browser().message(partly).isEmpty());
-      assertThat(cluster.queue("n1").verifyState(TestTimeout.MAX))
+      assertThat(cluster.queue("n1").health().verifyState(TestTimeout.MAX))
           .hasSize(9)
           .allMatch(replica -> replica.error().isEmpty());
     }

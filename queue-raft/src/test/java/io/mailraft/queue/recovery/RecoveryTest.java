@@ -70,7 +70,7 @@ final class RecoveryTest {
       for (MessageId id : ids) {
         assertThat(cluster.deliveredTimes(id, 1)).as("deliveries of %s", id).isEqualTo(1);
       }
-      assertThat(alone.verifyState(TestTimeout.MAX).stream().map(ReplicaChecksum::digest))
+      assertThat(alone.health().verifyState(TestTimeout.MAX).stream().map(ReplicaChecksum::digest))
           .hasSize(6)
           .doesNotContain("");
     }

@@ -196,7 +196,7 @@ final class ShardOutTest {
           () -> cluster.deliveredTimes(later, 1) > 0 && cluster.deliveredTimes(healthy, 1) > 0);
       cluster.awaitEmpty();
       assertThat(cluster.deliveredTimes(lost, 1)).isZero();
-      assertThat(queue.verifyState(TestTimeout.MAX))
+      assertThat(queue.health().verifyState(TestTimeout.MAX))
           .hasSize(9)
           .allMatch(sum -> sum.error().isEmpty());
 

@@ -141,7 +141,7 @@ class OneNodeQueueTest {
   }
 
   private static long rows(Queue queue) {
-    return queue.verifyState(CHECKSUM_TIMEOUT).stream()
+    return queue.health().verifyState(CHECKSUM_TIMEOUT).stream()
         .filter(sum -> sum.group().equals("shard-0"))
         .findFirst()
         .orElseThrow()

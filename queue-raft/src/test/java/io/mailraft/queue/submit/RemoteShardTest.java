@@ -170,7 +170,7 @@ class RemoteShardTest {
   @Order(2)
   void i8_checksums_are_compared_between_the_nodes_with_a_replica() {
     List<ReplicaChecksum> sums =
-        remote.verifyState(TestTimeout.MAX).stream()
+        remote.health().verifyState(TestTimeout.MAX).stream()
             .filter(sum -> sum.group().equals("shard-0"))
             .toList();
     assertThat(sums).extracting(ReplicaChecksum::node).containsExactlyInAnyOrder("n1", "n2");
@@ -255,7 +255,7 @@ class RemoteShardTest {
         () ->
             remote.members().replicas("shard-0").size() == 3
                 && remote.members().copying("shard-0").isEmpty());
-    assertThat(remote.verifyState(TestTimeout.MAX))
+    assertThat(remote.health().verifyState(TestTimeout.MAX))
         .filteredOn(sum -> sum.group().equals("shard-0"))
         .hasSize(3)
         .allMatch(sum -> sum.error().isEmpty())

@@ -65,12 +65,12 @@ class ThreeNodeQueueTest {
         }
       }
       Queue any = cluster.queue("n1");
-      agree(any.verifyState(CHECKSUM_TIMEOUT));
+      agree(any.health().verifyState(CHECKSUM_TIMEOUT));
       cluster.running().forEach(node -> cluster.sink(node).manner(Manner.DELIVER));
       for (int i = 0; i < 50; i++) {
         sent.put(submit(any, body(i), 1), body(i));
         if (i % 20 == 10) {
-          agree(cluster.queue("n2").verifyState(CHECKSUM_TIMEOUT));
+          agree(cluster.queue("n2").health().verifyState(CHECKSUM_TIMEOUT));
         }
       }
       cluster.awaitEmpty();
@@ -87,7 +87,7 @@ class ThreeNodeQueueTest {
                             .isPresent());
           });
       assertThat(cluster.delivered()).isEqualTo(9 * 2 + 50);
-      agree(any.verifyState(CHECKSUM_TIMEOUT));
+      agree(any.health().verifyState(CHECKSUM_TIMEOUT));
     }
   }
 
@@ -146,7 +146,7 @@ class ThreeNodeQueueTest {
       left.operations().apply(new OperationRequest(Operation.RELEASE, "confirmed"), id, 2);
       cluster.start(leader);
       cluster.awaitEmpty();
-      agree(left.verifyState(CHECKSUM_TIMEOUT));
+      agree(left.health().verifyState(CHECKSUM_TIMEOUT));
     }
   }
 
@@ -201,7 +201,7 @@ class ThreeNodeQueueTest {
       await("no leader known for long", () -> isRefused(left));
       cluster.start("n2");
       cluster.start("n3");
-      await("a leader", () -> left.leader(new MessageId(1, 0)).isPresent());
+      await("a leader", () -> left.health().leader(new MessageId(1, 0)).isPresent());
       assertThat(isRefused(left)).isFalse();
     }
   }
@@ -291,11 +291,11 @@ class ThreeNodeQueueTest {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1)) {
       cluster.startAll();
       submit(cluster.queue("n1"), body(10), 1);
-      agree(cluster.queue("n1").verifyState(CHECKSUM_TIMEOUT));
+      agree(cluster.queue("n1").health().verifyState(CHECKSUM_TIMEOUT));
       cluster.stop("n3");
       plantRow(cluster.data("n3"));
       cluster.start("n3");
-      List<ReplicaChecksum> sums = cluster.queue("n1").verifyState(CHECKSUM_TIMEOUT);
+      List<ReplicaChecksum> sums = cluster.queue("n1").health().verifyState(CHECKSUM_TIMEOUT);
       assertThat(sums).allSatisfy(sum -> assertThat(sum.error()).isEmpty());
       Map<String, Long> shard = new LinkedHashMap<>();
       sums.stream()

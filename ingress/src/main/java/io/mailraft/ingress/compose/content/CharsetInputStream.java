@@ -1,12 +1,12 @@
 package io.mailraft.ingress.compose.content;
 
 import io.mailraft.mail.InputException;
+import io.mailraft.runtime.file.BlockInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Objects;
 
 /** Base class of streams that decode bytes from a text encoding. */
-abstract class CharsetInputStream extends InputStream {
+abstract class CharsetInputStream extends BlockInputStream {
   private static final int BLOCK_BYTES = 8 << 10;
 
   private final String path;
@@ -43,14 +43,7 @@ abstract class CharsetInputStream extends InputStream {
   }
 
   @Override
-  public final int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-  }
-
-  @Override
-  public final int read(byte[] to, int offset, int count) throws IOException {
-    Objects.checkFromIndexSize(offset, count, to.length);
+  protected final int readBlock(byte[] to, int offset, int count) throws IOException {
     while (outStart == outEnd && !ended) {
       outStart = 0;
       outEnd = 0;

@@ -1,11 +1,11 @@
 package io.mailraft.ingress.compose.content;
 
+import io.mailraft.runtime.file.BlockInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Objects;
 
 /** Input stream that converts all line ends of a text (CRLF, LF or CR) to CRLF. */
-public final class CrlfInputStream extends InputStream {
+public final class CrlfInputStream extends BlockInputStream {
   private static final int BLOCK_BYTES = 8 << 10;
 
   private final InputStream in;
@@ -20,14 +20,7 @@ public final class CrlfInputStream extends InputStream {
   }
 
   @Override
-  public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-  }
-
-  @Override
-  public int read(byte[] to, int offset, int count) throws IOException {
-    Objects.checkFromIndexSize(offset, count, to.length);
+  protected int readBlock(byte[] to, int offset, int count) throws IOException {
     while (outStart == outEnd) {
       int read = in.read(block);
       if (read < 0) {

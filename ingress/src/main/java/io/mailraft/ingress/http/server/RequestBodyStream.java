@@ -4,11 +4,10 @@ import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.runtime.file.BlockInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -20,7 +19,7 @@ import org.reactivestreams.Subscription;
  * Body of a request, for one reading thread that may block. A few blocks are requested ahead. If
  * the thread does not read, flow control stops the client.
  */
-final class RequestBodyStream extends InputStream implements Subscriber<HttpObject> {
+final class RequestBodyStream extends BlockInputStream implements Subscriber<HttpObject> {
   private static final int BLOCKS_AHEAD = 4;
 
   /** Event of the body. */
@@ -78,17 +77,7 @@ final class RequestBodyStream extends InputStream implements Subscriber<HttpObje
   }
 
   @Override
-  public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-  }
-
-  @Override
-  public int read(byte[] to, int offset, int count) throws IOException {
-    Objects.checkFromIndexSize(offset, count, to.length);
-    if (count == 0) {
-      return 0;
-    }
+  protected int readBlock(byte[] to, int offset, int count) throws IOException {
     while (position == block.length) {
       if (ended || !next()) {
         ended = true;

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp.socket;
 
+import io.mailraft.runtime.file.BlockInputStream;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -91,15 +92,10 @@ final class LegacyTls implements AutoCloseable {
     channel.releaseOutbound();
   }
 
-  private final class Input extends InputStream {
-    @Override
-    public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
-    }
+  private final class Input extends BlockInputStream {
 
     @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
+    protected int readBlock(byte[] target, int offset, int length) throws IOException {
       while (!decrypted.isReadable()) {
         decrypted.release();
         ByteBuf next = channel.readInbound();

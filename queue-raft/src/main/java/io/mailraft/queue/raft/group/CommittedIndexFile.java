@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -44,7 +44,7 @@ public final class CommittedIndexFile {
   }
 
   private long read() throws IOException {
-    Matcher matcher = FORM.matcher(new String(SmallFile.read(file), US_ASCII));
+    Matcher matcher = FORM.matcher(new String(DurableFiles.read(file), US_ASCII));
     if (matcher.matches()) {
       long index = Long.parseLong(matcher.group(2));
       if (requireNonNull(matcher.group(1)).equals(checksum(index))) {

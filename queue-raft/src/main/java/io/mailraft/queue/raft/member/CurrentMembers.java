@@ -5,7 +5,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -117,7 +117,7 @@ public final class CurrentMembers implements AutoCloseable {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
-    byte[] bytes = SmallFile.read(file);
+    byte[] bytes = DurableFiles.read(file);
     if (bytes.length > Integer.BYTES) {
       ByteString value = ByteString.copyFrom(bytes, Integer.BYTES, bytes.length - Integer.BYTES);
       if (ByteBuffer.wrap(bytes).getInt() == checksum(value)) {
@@ -218,7 +218,7 @@ public final class CurrentMembers implements AutoCloseable {
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + value.size());
     content.putInt(checksum(value));
     value.copyTo(content);
-    SmallFile.replace(file, content.flip());
+    DurableFiles.replace(file, content.flip());
   }
 
   @Override

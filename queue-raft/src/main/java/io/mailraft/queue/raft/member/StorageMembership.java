@@ -7,7 +7,6 @@ import io.mailraft.api.member.Storage;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.runtime.file.PrivateFiles;
-import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * higher generation than each storage that it replaces. With it, nodes that were down meanwhile can
  * distinguish the new storage from the old one.
  *
- * <p>Each change replaces the whole file and syncs it (see {@link SmallFile#replace}). A change is
- * on disk when its method returns.
+ * <p>Each change replaces the whole file and syncs it (see {@link DurableFiles#replace}). A change
+ * is on disk when its method returns.
  */
 public final class StorageMembership {
   public static final String NAME = "member";
@@ -281,7 +280,7 @@ public final class StorageMembership {
     peers.forEach(
         (node, peerStorage) ->
             text.append("node=").append(text(peerStorage)).append(' ').append(node).append('\n'));
-    SmallFile.replace(file, UTF_8.encode("crc32c=" + checksum(text.toString()) + "\n" + text));
+    DurableFiles.replace(file, UTF_8.encode("crc32c=" + checksum(text.toString()) + "\n" + text));
   }
 
   private static String text(Storage peerStorage) {
@@ -296,7 +295,7 @@ public final class StorageMembership {
 
   private Map<String, List<String>> readLines() throws IOException {
     // readString would fail on invalid characters, before the checksum can report the damage.
-    String all = new String(SmallFile.read(file), UTF_8);
+    String all = new String(DurableFiles.read(file), UTF_8);
     int end = all.indexOf('\n') + 1;
     String text = all.substring(end);
     if (!all.substring(0, end).equals("crc32c=" + checksum(text) + "\n")) {

@@ -1,6 +1,6 @@
 package io.mailraft.queue.raft.ratis;
 
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ public final class LogEntries {
       if (segment.end().orElse(Long.MAX_VALUE) <= after) {
         continue;
       }
-      byte[] bytes = SmallFile.read(segment.file());
+      byte[] bytes = DurableFiles.read(segment.file());
       LogSegmentReader frames = new LogSegmentReader(bytes, entryBytesMax);
       int start = frames.offset();
       while (frames.next() instanceof LogSegmentReader.Frame.Whole(long index, int next)) {

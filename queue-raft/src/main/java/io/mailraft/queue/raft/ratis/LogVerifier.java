@@ -1,7 +1,7 @@
 package io.mailraft.queue.raft.ratis;
 
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.runtime.file.SmallFile;
+import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -87,7 +87,8 @@ public final class LogVerifier {
    */
   private static long check(LogSegmentFile segment, long committedIndex, int entryBytesMax)
       throws IOException {
-    LogSegmentReader reader = new LogSegmentReader(SmallFile.read(segment.file()), entryBytesMax);
+    LogSegmentReader reader =
+        new LogSegmentReader(DurableFiles.read(segment.file()), entryBytesMax);
     if (!reader.hasHeader()) {
       if (segment.end().isEmpty() && reader.hasTornHeader()) {
         return segment.start() - 1;

@@ -7,7 +7,6 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.queue.store.CorruptStoreException;
 import io.mailraft.runtime.file.DurableFiles;
-import io.mailraft.runtime.file.SmallFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -92,7 +91,7 @@ public final class VoteFile implements RaftStorageMetadataFile {
    */
   public static RaftStorageMetadata read(Path file) throws IOException {
     // readString would fail on invalid characters, before the checksum can report the damage.
-    String text = new String(SmallFile.read(file), UTF_8);
+    String text = new String(DurableFiles.read(file), UTF_8);
     if (text.lines().findFirst().equals(Optional.of(RATIS_FIRST_LINE))) {
       Matcher byRatis = RATIS_FORMAT.matcher(text);
       if (byRatis.matches()) {
@@ -139,7 +138,7 @@ public final class VoteFile implements RaftStorageMetadataFile {
 
   private void write(RaftStorageMetadata next) throws IOException {
     String text = "term=" + next.getTerm() + "\nvotedFor=" + next.getVotedFor() + "\n";
-    SmallFile.replace(file, UTF_8.encode("crc32c=" + checksum(file, text) + "\n" + text));
+    DurableFiles.replace(file, UTF_8.encode("crc32c=" + checksum(file, text) + "\n" + text));
     current = next;
   }
 
