@@ -27,8 +27,8 @@ public final class SpoolFile implements AutoCloseable {
   /** Most bytes kept in memory. */
   static final int MEMORY_BYTES = 256 << 10;
 
-  /** Size of a write to the file. */
-  private static final int BLOCK_BYTES = 64 << 10;
+  /** Size of a write to the file. The estimates for a request and a session include this buffer. */
+  private static final int BLOCK_BYTES = 16 << 10;
 
   private static final long SPACE_CHECK_BYTES = 4L << 20;
 
