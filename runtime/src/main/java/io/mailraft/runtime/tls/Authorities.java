@@ -48,7 +48,8 @@ public final class Authorities {
       }
       return all;
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot load certificate authorities of " + file, e);
+      throw new IOException(
+          "cannot load certificate authorities: " + file + " is no PEM file with certificates", e);
     }
   }
 
