@@ -67,6 +67,11 @@ class BackOffTest {
       for (int i = 1; i <= 3; i++) {
         assertThat(rig.deliverOne()).isInstanceOf(Outcome.Deferred.class);
         assertThat(sink.connections()).isEqualTo(i);
+        // A claim counts against the limit of its domain until just after its outcome.
+        Await.until(
+            Duration.ofMinutes(1),
+            "the claim is released",
+            () -> rig.engine.openClaims("default") == 0);
       }
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(2));
     }
