@@ -13,7 +13,7 @@ public record NextHopState(List<Failure> failures, String reply) {
   /** State after an accepted message. */
   public static final NextHopState WORKS = new NextHopState(List.of(), "");
 
-  /** Status codes of deferrals while {@link #refusesAll} is true. A greeting does not end them. */
+  /** Status codes of deferrals while {@link #refusesAll} is true. They get no test connections. */
   public static final String REFUSES_ALL = "451 4.3.5 ";
 
   private static final int FAILURES_MAX = 3;

@@ -85,7 +85,8 @@ public final class KeyedPermits {
   private boolean admits(String key, int keyMax) {
     boolean fits = used < max && held(key) < keyMax;
     if (fits && used < FEW) {
-      share.ifPresent(heap -> heap.add(bytesEach)); // Health checks need their listener.
+      // The first permits ignore the limit of all clients, so that health checks still pass.
+      share.ifPresent(heap -> heap.add(bytesEach));
       return true;
     }
     return share.map(heap -> heap.admits(fits && heap.tryReserve(bytesEach))).orElse(fits);

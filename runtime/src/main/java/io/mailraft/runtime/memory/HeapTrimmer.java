@@ -13,7 +13,7 @@ import java.util.Optional;
 public final class HeapTrimmer {
   private static final long GARBAGE_BYTES_MIN = 32L << 20;
 
-  /** Collections of this class take at most one part in so many of the time. */
+  /** The next collection waits 200 times as long as the last one took, to limit the pauses. */
   private static final int PAUSE_FACTOR = 200;
 
   /** Time after which a grown heap is collected, because its data may have become garbage. */
