@@ -111,7 +111,9 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     Map<String, NodeDrain> drains = new DrainProgress(queue).list();
     for (Member member : queue.members().present()) {
       NodeStatus.Builder node =
-          node(member.name(), member.address()).setMember(NodeService.toState(member.state()));
+          node(member.name(), member.address())
+              .setMember(NodeService.toState(member.state()))
+              .setRack(member.rack());
       Optional.ofNullable(drains.get(member.name())).ifPresent(node::setDrain);
       status.addNodes(node);
     }
@@ -179,6 +181,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .setCommitIndex(group.committedIndex())
         .addAllReplicas(queue.members().replicas(group.name()))
         .addAllCopying(queue.members().copying(group.name()))
+        .addAllLeaving(queue.members().leaving(group.name()))
         .build();
   }
 

@@ -138,6 +138,7 @@ final class JoinCommand extends LocalCommand {
                   JoinRequest.newBuilder()
                       .setVersion(Version.text())
                       .setLevel(Formats.LEVEL)
+                      .setRack(config.node().rack())
                       .build(),
                   InstantSource.system(),
                   out::println)

@@ -61,6 +61,7 @@ public final class QueueCluster implements AutoCloseable {
   private final Map<String, Queue> running = new LinkedHashMap<>();
   private final RaftInvariants invariants = new RaftInvariants(_ -> true);
   private final Map<String, FatalErrors> fatalErrors = new ConcurrentHashMap<>();
+  private final Map<String, String> racks = new HashMap<>();
   private final Map<String, Sink> sinks = new LinkedHashMap<>();
   private final AtomicLong skippedMillis = new AtomicLong();
   private final Map<String, Duration> clockErrors = new ConcurrentHashMap<>();
@@ -100,6 +101,12 @@ public final class QueueCluster implements AutoCloseable {
     return this;
   }
 
+  /** Sets the rack of nodes for their next start. */
+  public QueueCluster rack(String rack, String... nodes) {
+    List.of(nodes).forEach(node -> racks.put(node, rack));
+    return this;
+  }
+
   public QueueCluster uploadTimeout(Duration timeout) {
     uploadTimeout = timeout;
     return this;
@@ -125,7 +132,7 @@ public final class QueueCluster implements AutoCloseable {
     peers.put(node, new HostPort("127.0.0.1", FreePorts.free(1).getFirst()));
     sinks.putIfAbsent(node, new Sink());
     Queue any = running.values().iterator().next();
-    any.members().add(node, peers.get(node), replaced, Set.of());
+    any.members().add(node, peers.get(node), racks.getOrDefault(node, ""), replaced, Set.of());
     configured.put(
         node,
         any.members().present().stream().collect(Collectors.toMap(Member::name, Member::address)));
@@ -194,7 +201,14 @@ public final class QueueCluster implements AutoCloseable {
 
   public QueueSettings settings(String node) {
     return new QueueSettings(
-        new NodeConfig(node, data(node), List.of()),
+        new NodeConfig(
+            node,
+            racks.getOrDefault(node, ""),
+            data(node),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty()),
         new ClusterConfig(
             name,
             shards,

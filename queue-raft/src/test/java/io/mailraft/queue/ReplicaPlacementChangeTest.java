@@ -11,7 +11,9 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.recovery.Rejoin;
+import java.io.File;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +58,56 @@ final class ReplicaPlacementChangeTest {
   private void awaitDelivered(QueueCluster cluster) {
     cluster.awaitEmpty();
     assertThat(cluster.delivered()).isEqualTo(messages);
+  }
+
+  private static void awaitOpenGroups(QueueCluster cluster, String node, int groups) {
+    await(
+        groups + " groups on " + node,
+        () -> cluster.queue(node).health().groups().size() == groups);
+  }
+
+  @Test
+  @InTier(Tier.CLUSTER)
+  void i14_replicas_move_to_the_racks_that_are_named_later_or_join() throws Exception {
+    try (QueueCluster cluster =
+        new QueueCluster(directory, 4, 1)
+            .replicas(3)
+            .leaseTerm(Duration.ofSeconds(10))
+            .startAll()) {
+      cluster.rack("a", "n1", "n2", "n3").rack("c", "n5");
+      for (String node : List.of("n1", "n2", "n3")) {
+        cluster.stop(node);
+        cluster.start(node);
+      }
+      cluster.running().forEach(node -> cluster.sink(node).manner(Sink.Manner.DELIVER));
+      submitToAllShards(cluster, 1);
+      cluster.join("n5", Optional.empty());
+      cluster.sink("n5").manner(Sink.Manner.DELIVER);
+      cluster.awaitState("n5", Member.State.ACTIVE);
+      submitToAllShards(cluster, 1);
+
+      await(
+          "one replica in each rack",
+          () ->
+              replicas(cluster, "shard-0").indexOf("n4") == 1
+                  && replicas(cluster, "shard-0").size() == 3);
+      await(
+          "deletion of the other two",
+          () ->
+              cluster.running().stream()
+                      .mapToInt(
+                          node ->
+                              cluster
+                                  .data(node)
+                                  .resolve("raft")
+                                  .toFile()
+                                  .list((parent, name) -> new File(parent, name + "/db").exists())
+                                  .length)
+                      .sum()
+                  == 5 + 3);
+      submitToAllShards(cluster, 1);
+      awaitDelivered(cluster);
+    }
   }
 
   @Test
@@ -138,7 +190,13 @@ final class ReplicaPlacementChangeTest {
       assertThat(members.setReplicas(5)).isTrue();
       awaitReplicas(cluster, "shard-0", "n1", "n2", "n3", "n4");
       assertThat(members.setReplicas(5)).isFalse();
-      assertThatThrownBy(() -> members.setReplicas(3)).hasMessageContaining("has 4 replicas");
+
+      // A node can get a shard again that it has deleted.
+      assertThat(members.setReplicas(3)).isTrue();
+      awaitReplicas(cluster, "shard-0", "n1", "n2", "n3");
+      awaitOpenGroups(cluster, "n4", 1);
+      assertThat(members.setReplicas(5)).isTrue();
+      awaitReplicas(cluster, "shard-0", "n1", "n2", "n3", "n4");
 
       // The copy of the last node is used.
       cluster.stop("n1");

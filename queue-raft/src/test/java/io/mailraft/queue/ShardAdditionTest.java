@@ -75,7 +75,7 @@ final class ShardAdditionTest {
   void shards_and_members_do_not_change_at_the_same_time() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 1, 1).startAll()) {
       ClusterMembers members = cluster.queue("n1").members();
-      members.add("n9", HostPort.parse("127.0.0.1:9"), Optional.empty(), Set.of());
+      members.add("n9", HostPort.parse("127.0.0.1:9"), "", Optional.empty(), Set.of());
       assertThatThrownBy(() -> members.addShards(2)).hasMessageContaining("node n9 joins");
       assertThat(members.remove("n9", false)).isTrue();
       cluster.awaitState("n9", Member.State.REMOVED);

@@ -19,7 +19,7 @@ import java.util.Optional;
 /** Reader of the sections {@code node} and {@code cluster}. */
 public final class ClusterReader {
   private static final Pattern NODE_ID = Pattern.compile("[a-z0-9-]{1,63}");
-  private static final Pattern CLUSTER_NAME = Pattern.compile("[A-Za-z0-9._-]{1,63}");
+  private static final Pattern LABEL = Pattern.compile("[A-Za-z0-9._-]{1,63}");
   private static final Pattern USER = Pattern.compile("[a-z_][a-z0-9_-]{0,31}");
   private static final int NODES_MAX = 256;
   private static final int SHARDS_MAX = 256;
@@ -31,6 +31,7 @@ public final class ClusterReader {
     NodeConfig node =
         new NodeConfig(
             section.value("id", "n1", ClusterReader::nodeId),
+            section.value("rack", "", ClusterReader::label),
             dataDirectory(section),
             section.list("addresses", List.of(), ADDRESSES_MAX, ClusterReader::address),
             section.value(
@@ -47,13 +48,7 @@ public final class ClusterReader {
   }
 
   public static ClusterConfig cluster(YamlSection section, NodeConfig node) {
-    String name =
-        section.value(
-            "name",
-            "mailraft",
-            text ->
-                matching(
-                    CLUSTER_NAME, text, "1 to 63 letters, digits, dots, hyphens, underscores"));
+    String name = section.value("name", "mailraft", ClusterReader::label);
     int shards = section.integer("shards", 1, 1, SHARDS_MAX);
     int replicas =
         section.integer(
@@ -176,6 +171,10 @@ public final class ClusterReader {
 
   private static String nodeId(String text) {
     return matching(NODE_ID, text, "1 to 63 characters (a-z, 0-9, -)");
+  }
+
+  private static String label(String text) {
+    return matching(LABEL, text, "1 to 63 letters, digits, dots, hyphens, underscores");
   }
 
   private static HostPort peer(String text) {

@@ -9,6 +9,7 @@ import java.util.Optional;
  * Settings of one node.
  *
  * @param id name of the node, a key of {@code cluster.peers}; 1 to 63 of {@code a-z 0-9 -}
+ * @param rack failure domain of the node, such as a rack or data centre; empty text: none
  * @param dataDir directory of the queue; created if missing
  * @param addresses local addresses that the node may send from
  * @param user user that the node runs as if root starts it
@@ -18,6 +19,7 @@ import java.util.Optional;
  */
 public record NodeConfig(
     String id,
+    String rack,
     Path dataDir,
     List<InetAddress> addresses,
     Optional<String> user,
@@ -26,7 +28,7 @@ public record NodeConfig(
 
   /** Creates the settings of a node that runs as the user who starts it. */
   public NodeConfig(String id, Path dataDir, List<InetAddress> addresses) {
-    this(id, dataDir, addresses, Optional.empty(), Optional.empty(), Optional.empty());
+    this(id, "", dataDir, addresses, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   public NodeConfig {

@@ -42,6 +42,7 @@ final class ConfigMappingTest {
           id: n2
           dataDir: /srv/mailraft
           addresses: [192.0.2.10, "2001:db8::1"]
+          rack: fra-1
           secretsKeyFile: /etc/mailraft/secrets.key
         cluster:
           name: Example.net
@@ -123,6 +124,7 @@ final class ConfigMappingTest {
         .isEqualTo(
             new NodeConfig(
                 "n2",
+                "fra-1",
                 Path.of("/srv/mailraft"),
                 List.of(InetAddress.ofLiteral("192.0.2.10"), InetAddress.ofLiteral("2001:db8::1")),
                 Optional.empty(),

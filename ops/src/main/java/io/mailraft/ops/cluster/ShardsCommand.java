@@ -14,6 +14,7 @@ import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -44,8 +45,7 @@ public final class ShardsCommand extends AdminCommand implements Callable<Intege
       names = "--replicas",
       paramLabel = "NUMBER",
       description =
-          "Number of nodes that store each shard, 3 to 9. With fewer nodes, all of them do. Can only"
-              + " be less than now if no shard has more.")
+          "Number of nodes that store each shard, 3 to 9. With fewer nodes, all of them do. A lower number deletes replicas.")
   private int replicas;
 
   @Mixin private ShardRecoveryOptions recovery = new ShardRecoveryOptions();
@@ -105,7 +105,9 @@ public final class ShardsCommand extends AdminCommand implements Callable<Intege
             shards(status) >= number
                 && status.getGroupsList().stream()
                     .allMatch(
-                        group -> group.getReplicasCount() >= nodes && group.getCopyingCount() == 0);
+                        group ->
+                            group.getReplicasCount() >= nodes
+                                && group.getCopyingCount() + group.getLeavingCount() == 0);
         if (isDone || isLast) {
           print(status);
           return isDone || waitMax.isZero() ? 0 : ExitStatus.FAILED;
@@ -126,10 +128,13 @@ public final class ShardsCommand extends AdminCommand implements Callable<Intege
 
   /** Returns the nodes with a replica, for a table. */
   static String replicas(GroupStatus group) {
-    String complete = String.join(",", group.getReplicasList());
-    return group.getCopyingCount() == 0
-        ? complete
-        : complete + " (copying: " + String.join(",", group.getCopyingList()) + ")";
+    return String.join(",", group.getReplicasList())
+        + note("copying", group.getCopyingList())
+        + note("leaving", group.getLeavingList());
+  }
+
+  private static String note(String state, List<String> nodes) {
+    return nodes.isEmpty() ? "" : " (" + state + ": " + String.join(",", nodes) + ")";
   }
 
   private void print(StatusResponse status) {

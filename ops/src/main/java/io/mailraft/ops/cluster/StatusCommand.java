@@ -90,7 +90,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
     out.println();
     ConsoleText.Table nodes =
         new ConsoleText.Table(
-            "NODE", "LIVE", "EPOCH", "VERSION", "RAFT", "ADMIN", "HTTP", "SMTP", "SOURCES");
+            "NODE", "LIVE", "EPOCH", "VERSION", "RAFT", "ADMIN", "HTTP", "SMTP", "RACK", "SOURCES");
     for (NodeStatus node : status.getNodesList()) {
       nodes.row(
           node.getName(),
@@ -101,6 +101,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           node.getAdmin(),
           node.getHttp(),
           String.join(",", node.getSmtpList()),
+          node.getRack(),
           sources(node));
     }
     nodes.print(out);

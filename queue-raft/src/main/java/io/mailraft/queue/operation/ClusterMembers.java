@@ -11,7 +11,6 @@ import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.MemberStore;
 import io.mailraft.queue.replica.MembershipTask;
 import io.mailraft.queue.replica.NodeReplicas;
-import io.mailraft.queue.replica.ShardFactory;
 import io.mailraft.queue.submit.UploadFactory;
 import java.time.InstantSource;
 import java.util.List;
@@ -108,8 +107,8 @@ public final class ClusterMembers {
                     + (changing.get().state() == Member.State.JOINING ? " joins" : " leaves")
                     + " the cluster; add shards afterwards");
           }
-          if (list.placement().isCopying()) {
-            throw MemberStore.refusal("a node copies a shard; add shards afterwards");
+          if (list.placement().isChanging()) {
+            throw MemberStore.refusal("a node copies or leaves a shard; add shards afterwards");
           }
           long now = clock.millis();
           return list.withShards(
@@ -133,14 +132,18 @@ public final class ClusterMembers {
         .orElse(List.of());
   }
 
+  /** Returns those of the {@link #replicas} of a group that will be deleted, sorted. */
+  public List<String> leaving(String group) {
+    return replicas(group).stream().filter(node -> current.list().isLeaving(node, group)).toList();
+  }
+
   /**
-   * Changes the wanted replicas of each shard. The nodes with the fewest replicas copy the shards
-   * in the background.
+   * Changes the wanted replicas of each shard. Nodes copy or delete replicas in the background.
    *
    * @param number wanted replicas, {@link ClusterConfig#REPLICAS_MIN} to {@link
    *     ClusterConfig#REPLICAS_MAX}; effective only with as many nodes
    * @return false if the cluster has this number already
-   * @throws QueueException if a shard has more replicas, or the result is unknown after the timeout
+   * @throws QueueException if the number is not allowed, or the result is unknown after the timeout
    */
   public boolean setReplicas(int number) throws QueueException {
     if (number < ClusterConfig.REPLICAS_MIN || number > ClusterConfig.REPLICAS_MAX) {
@@ -149,17 +152,7 @@ public final class ClusterMembers {
               .formatted(number, ClusterConfig.REPLICAS_MIN, ClusterConfig.REPLICAS_MAX));
     }
     return store.changeList(
-        list -> {
-          for (String shard : ShardFactory.groups(shards())) {
-            int present = list.replicas(shard).size();
-            if (present > number) {
-              throw MemberStore.refusal(
-                  "%s has %d replicas, and a node keeps its replicas until it leaves the cluster"
-                      .formatted(shard, present));
-            }
-          }
-          return list.placement().replicas() == number ? list : list.withReplicas(number);
-        });
+        list -> list.placement().replicas() == number ? list : list.withReplicas(number));
   }
 
   /** Changes the groups that this node leads. Called periodically. */
@@ -177,13 +170,15 @@ public final class ClusterMembers {
    * then, the majorities of the groups do not depend on it. Has no effect if the node was admitted
    * before with the same address.
    *
+   * @param rack see {@link Member#rack}
    * @param replaced member that is removed when the new node is active; empty: none
    * @param keys see {@link Member#keys}
    * @throws QueueException if the name or address is in use, the replaced node is unknown, or the
    *     result is unknown after the timeout. {@link Reason#BUSY}: another machine joins with this
    *     name
    */
-  public void add(String name, HostPort address, Optional<String> replaced, Set<String> keys)
+  public void add(
+      String name, HostPort address, String rack, Optional<String> replaced, Set<String> keys)
       throws QueueException {
     var _ =
         store.change(
@@ -220,7 +215,14 @@ public final class ClusterMembers {
                                   clock.millis(),
                                   1 + list.member(name).map(Member::generation).orElse(0L)));
               return new Member(
-                  name, address, Member.State.JOINING, generation, replaced.orElse(""), keys);
+                  name,
+                  address,
+                  0,
+                  rack,
+                  Member.State.JOINING,
+                  generation,
+                  replaced.orElse(""),
+                  keys);
             });
   }
 

@@ -87,7 +87,6 @@ public final class ShardRecovery {
       ReplicaStatus source = newest.get().getValue();
       checkMinority(group, source.getMembersList(), answers);
       plan.setSource(newest.get().getKey())
-          .addReplicas(newest.get().getKey())
           .setCompleteUntilMillis(source.getPosition().getStampMillis())
           .setDeliveries(
               source.getZonesList().stream()
@@ -99,11 +98,8 @@ public final class ShardRecovery {
                               + zone.getHeld())
                   .sum());
     }
-    for (String node : candidates(list)) {
-      if (plan.getReplicasCount() < list.placement().replicas() && !node.equals(plan.getSource())) {
-        plan.addReplicas(node);
-      }
-    }
+    Optional<String> sourceNode = newest.map(Map.Entry::getKey);
+    plan.addAllReplicas(list.placement().forRecovery(sourceNode, candidates(list, sourceNode)));
     if (plan.getReplicasCount() == 0) {
       throw refusal("no active node holds a lease; see \"mailraft status\"");
     }
@@ -189,18 +185,12 @@ public final class ShardRecovery {
     }
   }
 
-  /** Returns the running members. The one with the fewest replicas is first. */
-  private List<String> candidates(MemberList list) {
+  /** Returns the running members, and the source. */
+  private List<Member> candidates(MemberList list, Optional<String> source) {
     Set<String> running = new TreeSet<>(list.names(Member.State.ACTIVE));
     replicas.deadNodes(running).forEach(running::remove);
-    return running.stream()
-        .sorted(
-            Comparator.comparingLong(
-                node ->
-                    list.placement().shards().values().stream()
-                        .filter(nodes -> nodes.complete().contains(node))
-                        .count()))
-        .toList();
+    source.ifPresent(running::add);
+    return running.stream().flatMap(node -> list.member(node).stream()).toList();
   }
 
   /**

@@ -90,13 +90,18 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
    * @param nextFirstIndex first log index of its group
    */
   public void replace(RaftGroupHandle next, long nextFirstIndex) {
+    replace(next);
+    replicaFirstIndex = nextFirstIndex;
+  }
+
+  /** Sets a replica of the same Raft group that is not open yet, in place of a closed one. */
+  public void replace(RaftGroupHandle next) {
     checksumHandler.ifPresent(next::onChecksum);
     forwardLeadership(next, leadership);
     replica = next;
     if (!isRemote()) {
       current = next;
     }
-    replicaFirstIndex = nextFirstIndex;
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.mailraft.queue.replica;
 
+import io.mailraft.api.link.HealthReport;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
@@ -75,12 +76,43 @@ public final class MemberStore {
             stored -> {
               MemberList list = stored.orElseGet(current::list);
               MemberList next = change.apply(list);
-              int shards = Math.max(replicas.shards().size(), next.shards());
-              return next.version() == list.version()
-                  ? stored
-                  : Optional.of(next.placed(list, ShardFactory.groups(shards)));
+              return next.version() == list.version() ? stored : Optional.of(placed(next, list));
             })
         .changed();
+  }
+
+  private MemberList placed(MemberList next, MemberList before) {
+    Set<String> down = new TreeSet<>(before.names(Member.State.ACTIVE));
+    down.retainAll(replicas.unreachableNodes());
+    return next.placed(
+        before, ShardFactory.groups(Math.max(replicas.shards().size(), next.shards())), down);
+  }
+
+  /**
+   * Stores the racks that the nodes report, and the placement that the running nodes allow. Writes
+   * nothing if the list has both.
+   */
+  void refresh() throws QueueException {
+    MemberList known = current.list();
+    if (refreshed(known).version() != known.version()) {
+      var _ = changeList(this::refreshed);
+    }
+  }
+
+  private MemberList refreshed(MemberList list) {
+    MemberList next = list;
+    for (Member member : list.present()) {
+      Member reported =
+          member.withRack(
+              replicas
+                  .reports()
+                  .of(member.name())
+                  .map(HealthReport::getRack)
+                  .orElse(member.rack()));
+      next = reported.equals(member) ? next : next.with(reported);
+    }
+    // Otherwise the list can come from the settings of this node alone.
+    return next.version() == 0 ? next : placed(next, list);
   }
 
   /**

@@ -13,6 +13,7 @@ import io.mailraft.queue.raft.GroupMembers;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.queue.raft.member.ReplicaPlacement;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * before the list is updated.
  *
  * <p>If a node leaves a shard of which only some nodes have a replica, another one copies the shard
- * first ({@link io.mailraft.queue.raft.member.ReplicaPlacement}).
+ * first ({@link ReplicaPlacement}).
  *
  * <p>Nothing changes while a shard has no leader. All nodes must open a new shard with the same
  * members ({@link io.mailraft.queue.raft.host.RaftHost#open}).
@@ -69,12 +71,14 @@ public final class MembershipTask {
 
   /** Called once per {@link #INTERVAL}. Blocks during a change. */
   public void review() throws InterruptedException {
-    MemberList list = control.current().members();
-    if (list.version() == 0 || !list.isChanging()) {
-      return;
-    }
     try {
-      step();
+      if (replicas.groups().getFirst().leading() && replicas.hasAllShards()) {
+        members.refresh();
+      }
+      MemberList list = control.current().members();
+      if (list.version() > 0 && list.isChanging()) {
+        step();
+      }
     } catch (QueueException | IOException e) {
       LOG.info("membership change failed, retrying reason=\"{}\"", e.getMessage());
     }
@@ -91,7 +95,7 @@ public final class MembershipTask {
       if (now.isEmpty() || !now.get().committed()) {
         return;
       }
-      if (next(group.name(), now.get().nodes(), control.current().members(), waiting).isEmpty()) {
+      if (next(group, now.get().nodes(), control.current().members(), waiting).isEmpty()) {
         continue;
       }
       if (group.leading()) {
@@ -113,6 +117,7 @@ public final class MembershipTask {
     obstacles = Map.copyOf(waiting);
     if (replicas.groups().getFirst().leading()
         && (!copied().isEmpty()
+            || !left().isEmpty()
             || completed().stream().anyMatch(member -> !waiting.containsKey(member.name())))) {
       if (confirmAll()) {
         finish();
@@ -128,7 +133,7 @@ public final class MembershipTask {
     }
     MemberList list = control.current().members();
     Set<String> now = group.members().map(GroupMembers::nodes).orElse(Set.of());
-    Optional<Set<String>> next = next(group.name(), now, list, new TreeMap<>());
+    Optional<Set<String>> next = next(group, now, list, new TreeMap<>());
     if (next.isEmpty()) {
       return;
     }
@@ -148,8 +153,9 @@ public final class MembershipTask {
    * @param waiting gets the nodes that cannot join or leave yet, with the reason
    */
   private Optional<Set<String>> next(
-      String group, Set<String> now, MemberList list, Map<String, String> waiting)
+      RaftGroupHandle handle, Set<String> now, MemberList list, Map<String, String> waiting)
       throws InterruptedException {
+    String group = handle.name();
     Set<String> next = new TreeSet<>(now);
     Optional<String> successor = Optional.empty();
     for (String node : list.replicas(group)) {
@@ -172,8 +178,9 @@ public final class MembershipTask {
           list.member(node).filter(member -> member.state() != Member.State.REMOVING).isEmpty()
               || list.isRemoved(node);
       if (leaves) {
+        // A node that does not run has no replica that would be worth the wait.
         Optional<String> obstacle =
-            successor.isPresent()
+            successor.isPresent() && replicas.isConnected(node)
                 ? successor.map(
                     other -> "node " + other + ", which is to copy " + group + ", does not answer")
                 : obstacle(node);
@@ -182,6 +189,11 @@ public final class MembershipTask {
           return Optional.of(next);
         }
         waiting.put(node, obstacle.get());
+      } else if (list.isLeaving(node, group)
+          && !handle.leader().equals(Optional.of(node))
+          && list.replicas(group).stream().allMatch(replicas::isConnected)) {
+        next.remove(node);
+        return Optional.of(next);
       }
     }
     return Optional.empty();
@@ -255,24 +267,28 @@ public final class MembershipTask {
         : Map.of();
   }
 
-  /** Node that has copied a shard. */
-  private record Copy(String group, String node) {}
+  private record Replica(String group, String node) {}
 
-  /** Returns the nodes that vote in a shard, and still copy it according to the list. */
-  private List<Copy> copied() {
-    List<Copy> copied = new ArrayList<>();
-    Map<String, Set<String>> groups = committed();
-    control
-        .current()
-        .members()
-        .placement()
-        .shards()
+  /** Returns the replicas that vote in their shard, and still copy it according to the list. */
+  private List<Replica> copied() {
+    return find(ReplicaPlacement.Nodes::copying, true);
+  }
+
+  /** Returns the replicas that do not vote any more, and still leave according to the list. */
+  private List<Replica> left() {
+    return find(ReplicaPlacement.Nodes::leaving, false);
+  }
+
+  private List<Replica> find(Function<ReplicaPlacement.Nodes, Set<String>> listed, boolean votes) {
+    List<Replica> found = new ArrayList<>();
+    ReplicaPlacement placement = control.current().members().placement();
+    committed()
         .forEach(
-            (group, nodes) ->
-                nodes.copying().stream()
-                    .filter(groups.getOrDefault(group, Set.of())::contains)
-                    .forEach(node -> copied.add(new Copy(group, node))));
-    return copied;
+            (group, voters) ->
+                placement.nodes(group).map(listed).orElse(Set.of()).stream()
+                    .filter(node -> voters.contains(node) == votes)
+                    .forEach(node -> found.add(new Replica(group, node))));
+    return found;
   }
 
   /** Returns the members that have joined or left all groups, according to this node. */
@@ -299,9 +315,21 @@ public final class MembershipTask {
         .toList();
   }
 
-  /** Updates the list for the nodes that have copied a shard, or have joined or left all groups. */
+  /**
+   * Updates the list for the nodes that have copied or left a shard, or have joined or left all
+   * groups.
+   */
   private void finish() throws QueueException {
-    for (Copy copy : copied()) {
+    for (Replica old : left()) {
+      var _ =
+          members.changeList(
+              list ->
+                  list.isLeaving(old.node(), old.group())
+                      ? list.without(old.group(), old.node())
+                      : list);
+      LOG.info("node has left a shard node={} group={}", old.node(), old.group());
+    }
+    for (Replica copy : copied()) {
       var _ =
           members.changeList(
               list ->

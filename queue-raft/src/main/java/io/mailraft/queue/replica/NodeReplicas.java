@@ -141,6 +141,7 @@ public final class NodeReplicas implements AutoCloseable {
   private final FormatUpgrade upgrade;
   private final LeadershipPlacement placement;
   private final String self;
+  private final String rack;
   private final String clusterName;
   private final TrafficHistory traffic;
   private final NodeFaults faults;
@@ -153,8 +154,8 @@ public final class NodeReplicas implements AutoCloseable {
   private final Map<String, String> sharedSettings;
   private final HealthReports reports = new HealthReports(this::requestHealth, System::nanoTime);
 
-  /** Groups of the shards. The list can grow. */
-  private final List<ShardGroup> placedGroups = new CopyOnWriteArrayList<>();
+  /** One for each shard. The list can grow. */
+  private final List<ShardReplica> shardReplicas = new CopyOnWriteArrayList<>();
 
   /**
    * Opens logs and databases.
@@ -176,6 +177,7 @@ public final class NodeReplicas implements AutoCloseable {
       throws IOException {
     ClusterConfig cluster = settings.cluster();
     self = settings.node().id();
+    rack = settings.node().rack();
     storageFailure = new StorageFailureNotice(self);
     this.control = control;
     this.traffic = traffic;
@@ -283,7 +285,7 @@ public final class NodeReplicas implements AutoCloseable {
             control,
             faults,
             reports,
-            (node, group) -> members.list().hasReplica(node, groups.get(group).name()));
+            (node, group) -> keepsReplica(node, groups.get(group).name()));
     leases = new LeaseExpirer(groups.getFirst(), control, System::nanoTime);
     own =
         new LocalPeer(
@@ -331,7 +333,7 @@ public final class NodeReplicas implements AutoCloseable {
             tasks);
     ShardGroup group =
         new ShardGroup(self, host.group(name), remote, () -> members.list().firstIndex(name));
-    placedGroups.add(group);
+    shardReplicas.add(new ShardReplica(self, shard, group, host, members, factory));
     shard.bind(group, remote);
     return group;
   }
@@ -342,42 +344,21 @@ public final class NodeReplicas implements AutoCloseable {
    */
   private List<String> otherReplicas(String group) {
     List<String> nodes = new ArrayList<>(members.addresses().keySet());
-    nodes.removeIf(node -> node.equals(self) || !members.list().hasReplica(node, group));
+    nodes.removeIf(node -> node.equals(self) || !keepsReplica(node, group));
     Collections.rotate(nodes, self.hashCode());
     return nodes;
   }
 
+  private boolean keepsReplica(String node, String group) {
+    MemberList list = members.list();
+    return list.hasReplica(node, group) && !list.isLeaving(node, group);
+  }
+
   /** Uses the replicas of other nodes for the shards of which this node has none. */
   private void followRemoteShards() {
-    for (int shard = 0; shard < placedGroups.size(); shard++) {
-      ShardGroup group = placedGroups.get(shard);
-      replaceIfSuperseded(group, shards.get(shard));
-      if (!hasReplica(group)) {
-        LOG.info("shard has no replica on this node group={}", group.name());
-        group.useRemote();
-      } else {
-        addLocal(group.name());
-      }
-    }
-  }
-
-  private boolean hasReplica(ShardGroup group) {
-    return members.list().hasReplica(self, group.name()) && host.canOpen(group.name());
-  }
-
-  /** Follows the recovery of a shard. Its replica on this node must not be in use. */
-  private void replaceIfSuperseded(ShardGroup group, Shard shard) {
-    if (group.isSuperseded()) {
-      MemberList list = members.list();
-      long firstIndex = list.firstIndex(group.name());
-      try (Shard scratch = factory.idle().create(shard.number())) {
-        group.replace(
-            host.replace(
-                ShardFactory.group(shard),
-                ShardFactory.group(scratch),
-                Shard.eventsLostBefore(firstIndex),
-                list),
-            firstIndex);
+    for (ShardReplica replica : shardReplicas) {
+      if (replica.prepare()) {
+        addLocal(replica.group().name());
       }
     }
   }
@@ -444,18 +425,10 @@ public final class NodeReplicas implements AutoCloseable {
 
   private void openShardsIfDue(Consumer<Shard> added) {
     boolean isDue =
-        shards.size() < storedShards
-            || placedGroups.stream().anyMatch(group -> isCopying(group) || group.isSuperseded());
+        shards.size() < storedShards || shardReplicas.stream().anyMatch(ShardReplica::isDue);
     if (isDue && host.isOpen()) {
       openShards(added);
     }
-  }
-
-  /** Returns whether this node is to get a replica of a shard. */
-  private boolean isCopying(ShardGroup group) {
-    MemberList list = members.list();
-    return group.isRemote()
-        && (list.replicas(group.name()).contains(self) || list.hasReplica(self, group.name()));
   }
 
   /** Returns whether a shard can store all fields of records. */
@@ -475,47 +448,24 @@ public final class NodeReplicas implements AutoCloseable {
         ShardGroup group = group(shard);
         connect(spec, group);
         groups.add(group);
-        replaceIfSuperseded(group, shard);
-        if (!hasReplica(group)) {
-          group.useRemote();
-        } else if (host.open(spec.name())) {
+        if (shardReplicas.getLast().prepare()) {
+          if (!host.open(spec.name())) {
+            return;
+          }
           addLocal(spec.name());
-        } else {
-          return;
         }
         shards.add(shard);
         shardGroups.add(group);
         added.accept(shard);
         LOG.info("added shard is open shard={}", shard.number());
       }
-      if (!closed) {
-        copyShards();
+      for (ShardReplica replica : shardReplicas) {
+        if (!closed && replica.follow()) {
+          addLocal(replica.group().name());
+        }
       }
     } finally {
       opening.unlock();
-    }
-  }
-
-  /** Opens the replicas that this node gets, and uses those that have copied all data. */
-  private void copyShards() {
-    for (int shard = 0; shard < placedGroups.size(); shard++) {
-      ShardGroup group = placedGroups.get(shard);
-      if (group.isSuperseded()) {
-        group.useRemote();
-        replaceIfSuperseded(group, shards.get(shard));
-      }
-      if (isCopying(group) && host.canOpen(group.name())) {
-        if (!host.isOpen(group.name())) {
-          LOG.info("copying a shard group={}", group.name());
-          if (!host.open(group.name())) {
-            return;
-          }
-        }
-        if (group.useReplica()) {
-          addLocal(group.name());
-          LOG.info("shard copied group={}", group.name());
-        }
-      }
     }
   }
 
@@ -741,7 +691,7 @@ public final class NodeReplicas implements AutoCloseable {
       reports.onStopping(question.getStoppingNode(), question.getStopCause());
     }
     HealthReport.Builder report =
-        diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings);
+        diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings).setRack(rack);
     storageFailure.fault().ifPresent(report::addFaults);
     report.putSettings(
         SharedSettings.SHARDS, String.valueOf(Math.max(shards.size(), storedShards)));
@@ -974,7 +924,7 @@ public final class NodeReplicas implements AutoCloseable {
     storageFailure.awaitSent();
     clients.forEach(LeaderClient::close);
     shards.forEach(Shard::close);
-    placedGroups.forEach(ShardGroup::close);
+    shardReplicas.forEach(replica -> replica.group().close());
     tasks.close();
     peerClients.values().forEach(PeerClient::close);
     host.close();

@@ -51,7 +51,8 @@ final class RemovedNodesTest {
 
   private void set(String name, Member.State state) {
     members =
-        members.with(new Member(name, new HostPort("192.0.2.1", 7100), state, 0, "", Set.of()));
+        members.with(
+            new Member(name, new HostPort("192.0.2.1", 7100), 0, "", state, 0, "", Set.of()));
     EntryChange change =
         ControlStateMachine.MEMBERS.put(ControlStateMachine.MEMBERS_KEY, members, revision);
     WriteEntries.Builder write = WriteEntries.newBuilder().setToken(index).addChanges(change);

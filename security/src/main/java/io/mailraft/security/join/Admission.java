@@ -130,6 +130,7 @@ public final class Admission implements NodeAdmission {
           members.add(
               name,
               address,
+              request.getRack(),
               Optional.of(request.getReplaced()).filter(replaced -> !replaced.isEmpty()),
               keys);
         }

@@ -49,7 +49,7 @@ public final class ClusterJoin {
   /**
    * @param secretsKeyFile file for the key that encrypts the secrets of the cluster
    * @param operatorFiles certificate in the settings of this machine
-   * @param program version and format level of this program
+   * @param program version and format level of this program, and the rack of this machine
    * @param progress receives lines of text for the operator
    */
   public ClusterJoin(

@@ -38,6 +38,7 @@ import io.mailraft.queue.raft.ratis.UnappliedBacklog;
 import io.mailraft.queue.raft.ratis.VoteFile;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.runtime.file.PrivateFiles;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
@@ -259,6 +260,44 @@ public final class RaftHost implements AutoCloseable {
    */
   public synchronized RaftGroupHandle replace(
       GroupSpec group, GroupSpec scratch, Record lost, MemberList list) {
+    return reset(
+        group,
+        list,
+        membership ->
+            new ShardReplacement(settings, membership, list, group.name())
+                .run(scratch, lost, memory));
+  }
+
+  /**
+   * Closes and deletes the replica of a shard that this node has left.
+   *
+   * @return a new replica that is not open. After an error, the listeners of {@link #onBroken} get
+   *     it
+   */
+  public synchronized RaftGroupHandle delete(GroupSpec group) {
+    Path directory = directory(replica(group.name()));
+    Path deleted = settings.directory().resolve(group.name() + ".deleted");
+    return reset(
+        group,
+        members.list(),
+        membership -> {
+          // In this order, a crash leaves no part of a replica that could be opened again.
+          membership.removeGroup(group.name());
+          DurableFiles.remove(deleted);
+          if (Files.exists(directory)) {
+            DurableFiles.rename(directory, deleted);
+            DurableFiles.remove(deleted);
+            LOG.info("replica deleted, because other nodes have the shard group={}", group.name());
+          }
+        });
+  }
+
+  /** Change of the files of a closed replica. The list of members is on disk before. */
+  private interface FileChange {
+    void run(StorageMembership membership) throws IOException;
+  }
+
+  private GroupReplica reset(GroupSpec group, MemberList list, FileChange change) {
     GroupReplica old = replica(group.name());
     RaftServer raftServer = server;
     StorageMembership membership = ownStorage;
@@ -279,7 +318,7 @@ public final class RaftHost implements AutoCloseable {
       }
       old.close();
       members.save();
-      new ShardReplacement(settings, membership, list, group.name()).run(scratch, lost, memory);
+      change.run(membership);
     } catch (IOException | RuntimeException e) {
       onFailed(StartupErrors.describe(settings, e));
     }

@@ -3,7 +3,6 @@ package io.mailraft.queue.raft.member;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.mailraft.api.stored.StoredMember;
-import io.mailraft.api.stored.StoredMemberState;
 import io.mailraft.api.stored.StoredMembers;
 import io.mailraft.api.stored.StoredReplicas;
 import io.mailraft.api.stored.StoredShardRecovery;
@@ -79,7 +78,8 @@ public record MemberList(
    * @param groups names of the shards, in order
    */
   public MemberList first(int replicas, Collection<String> groups) {
-    return with(new ReplicaPlacement(replicas, Map.of()).next(List.of(), all.values(), groups));
+    return with(
+        new ReplicaPlacement(replicas, Map.of()).next(List.of(), all.values(), groups, Set.of()));
   }
 
   /** Returns this list, with a replica of each shard on each node. */
@@ -113,29 +113,16 @@ public record MemberList(
   public static MemberList of(StoredMembers stored) {
     Map<String, Member> members = new TreeMap<>();
     for (StoredMember member : stored.getMembersList()) {
-      members.put(
-          member.getName(),
-          new Member(
-              member.getName(),
-              HostPort.parse(member.getAddress()),
-              switch (member.getState()) {
-                case STORED_MEMBER_ACTIVE -> Member.State.ACTIVE;
-                case STORED_MEMBER_JOINING -> Member.State.JOINING;
-                case STORED_MEMBER_REMOVING -> Member.State.REMOVING;
-                case STORED_MEMBER_REMOVED -> Member.State.REMOVED;
-                case UNRECOGNIZED ->
-                    throw new IllegalArgumentException("unknown state of " + member.getName());
-              },
-              member.getGeneration(),
-              member.getReplaces(),
-              Set.copyOf(member.getKeysList())));
+      members.put(member.getName(), Member.of(member));
     }
     Map<String, ReplicaPlacement.Nodes> placed = new LinkedHashMap<>();
     for (StoredReplicas shard : stored.getPlacementList()) {
       placed.put(
           shard.getGroup(),
           new ReplicaPlacement.Nodes(
-              Set.copyOf(shard.getCompleteList()), Set.copyOf(shard.getCopyingList())));
+              Set.copyOf(shard.getCompleteList()),
+              Set.copyOf(shard.getCopyingList()),
+              Set.copyOf(shard.getLeavingList())));
     }
     Map<String, RecoveredShard> recoveries = new TreeMap<>();
     for (StoredShardRecovery shard : stored.getRecoveriesList()) {
@@ -171,24 +158,9 @@ public record MemberList(
                     StoredReplicas.newBuilder()
                         .setGroup(group)
                         .addAllComplete(nodes.complete())
-                        .addAllCopying(nodes.copying())));
-    all.values()
-        .forEach(
-            member ->
-                stored.addMembers(
-                    StoredMember.newBuilder()
-                        .setName(member.name())
-                        .setAddress(member.address().toString())
-                        .setState(
-                            switch (member.state()) {
-                              case ACTIVE -> StoredMemberState.STORED_MEMBER_ACTIVE;
-                              case JOINING -> StoredMemberState.STORED_MEMBER_JOINING;
-                              case REMOVING -> StoredMemberState.STORED_MEMBER_REMOVING;
-                              case REMOVED -> StoredMemberState.STORED_MEMBER_REMOVED;
-                            })
-                        .setGeneration(member.generation())
-                        .setReplaces(member.replaces())
-                        .addAllKeys(member.keys())));
+                        .addAllCopying(nodes.copying())
+                        .addAllLeaving(nodes.leaving())));
+    all.values().forEach(member -> stored.addMembers(member.stored()));
     recoveries.forEach(
         (group, shard) ->
             stored.addRecoveries(
@@ -215,19 +187,21 @@ public record MemberList(
 
   /** Returns the next version of this list, with another number of wanted replicas. */
   public MemberList withReplicas(int number) {
-    return new MemberList(
-        version + 1,
-        all,
-        shards,
-        addition,
-        new ReplicaPlacement(number, placement.shards()),
-        recoveries);
+    return next(new ReplicaPlacement(number, placement.shards()));
+  }
+
+  private MemberList next(ReplicaPlacement changed) {
+    return new MemberList(version + 1, all, shards, addition, changed, recoveries);
   }
 
   /** Returns the next version of this list, in which a node has copied a shard. */
   public MemberList withCopied(String group, String node) {
-    return new MemberList(
-        version + 1, all, shards, addition, placement.copied(group, node), recoveries);
+    return next(placement.with(group, nodes -> nodes.with(node, true)));
+  }
+
+  /** Returns the next version of this list, in which a node has left a shard. */
+  public MemberList without(String group, String node) {
+    return next(placement.with(group, nodes -> nodes.retain(other -> !other.equals(node))));
   }
 
   /**
@@ -237,7 +211,7 @@ public record MemberList(
    */
   public MemberList withRecovered(String group, RecoveredShard recovery, Set<String> copying) {
     Map<String, ReplicaPlacement.Nodes> placed = new LinkedHashMap<>(placement.shards());
-    placed.put(group, new ReplicaPlacement.Nodes(Set.of(recovery.node()), copying));
+    placed.put(group, new ReplicaPlacement.Nodes(Set.of(recovery.node()), copying, Set.of()));
     Map<String, RecoveredShard> next = new TreeMap<>(recoveries);
     next.put(group, recovery);
     return new MemberList(
@@ -261,13 +235,15 @@ public record MemberList(
   }
 
   /**
-   * Returns this changed list with the replicas that the change makes necessary.
+   * Returns this list with the placement that its members need; the same version if it has it.
    *
-   * @param before list before the change
+   * @param before list before the last change
    * @param groups names of the shards, in order
+   * @param down members that do not answer
    */
-  public MemberList placed(MemberList before, Collection<String> groups) {
-    return with(placement.next(before.all().values(), all.values(), groups));
+  public MemberList placed(MemberList before, Collection<String> groups, Set<String> down) {
+    ReplicaPlacement needed = placement.next(before.all().values(), all.values(), groups, down);
+    return needed.equals(placement) ? this : next(needed);
   }
 
   /**
@@ -301,7 +277,7 @@ public record MemberList(
 
   /**
    * Returns the nodes that have a replica of a group, or get one, sorted. Those that leave the
-   * cluster are left out.
+   * cluster or the group are left out.
    */
   public Set<String> replicas(String group) {
     Optional<ReplicaPlacement.Nodes> placed = placement.nodes(group);
@@ -309,6 +285,7 @@ public record MemberList(
         .filter(member -> member.state() != Member.State.REMOVING)
         .map(Member::name)
         .filter(node -> placed.isEmpty() || placed.get().contains(node))
+        .filter(node -> !isLeaving(node, group))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -318,6 +295,17 @@ public record MemberList(
    */
   public boolean hasReplica(String node, String group) {
     return placement.nodes(group).map(nodes -> nodes.complete().contains(node)).orElse(true);
+  }
+
+  /** Returns whether a node still has a replica of a shard that has enough others. */
+  public boolean isLeaving(String node, String group) {
+    return placement.nodes(group).filter(nodes -> nodes.leaving().contains(node)).isPresent();
+  }
+
+  /** Returns whether a node is a member that neither has nor gets a replica of a shard. */
+  public boolean isOutside(String node, String group) {
+    return member(node).filter(Member::isPresent).isPresent()
+        && placement.nodes(group).filter(nodes -> !nodes.contains(node)).isPresent();
   }
 
   /**
@@ -353,9 +341,9 @@ public record MemberList(
         .collect(Collectors.toUnmodifiableSet());
   }
 
-  /** Returns whether a node joins or leaves, or copies a shard. */
+  /** Returns whether a node joins or leaves the cluster or a shard. */
   public boolean isChanging() {
-    return placement.isCopying() || !names(Member.State.ACTIVE).equals(addresses().keySet());
+    return placement.isChanging() || !names(Member.State.ACTIVE).equals(addresses().keySet());
   }
 
   /** Returns the Raft addresses of the nodes that belong to the cluster, sorted by name. */

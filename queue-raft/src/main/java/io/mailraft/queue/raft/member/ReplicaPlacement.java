@@ -1,24 +1,30 @@
 package io.mailraft.queue.raft.member;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.ImmutableSortedSet;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Sets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Nodes that have a replica of each shard. Immutable. Each member has a replica of the control
  * group.
  *
- * <p>A node keeps its replicas until it leaves the cluster, or the shard is recovered without it.
- * Otherwise, replicas are only added: for new shards, for those of a node that leaves, and if more
- * are wanted.
+ * <p>No rack gets so many replicas of a shard that the others are no majority. If the members do
+ * not allow that, the largest number in a rack is as small as possible. A replica moves only for
+ * this rule, or if its node leaves the cluster. The new node copies the shard before the old one
+ * leaves it.
  *
  * @param replicas wanted replicas of each shard
  * @param shards nodes by the name of the group, in the order of the shards; empty while each member
@@ -33,13 +39,18 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
   /**
    * Nodes with a replica of a shard.
    *
-   * @param complete voters, including those that leave the cluster
+   * @param complete voters, including those that leave the cluster or the shard
    * @param copying nodes that do not vote yet, because they copy the shard
+   * @param leaving complete replicas that the shard no longer needs. This is never undone, because
+   *     the leader may have removed them already
    */
-  public record Nodes(Set<String> complete, Set<String> copying) {
+  public record Nodes(Set<String> complete, Set<String> copying, Set<String> leaving) {
+    private static final Nodes NONE = new Nodes(Set.of(), Set.of(), Set.of());
+
     public Nodes {
-      complete = Collections.unmodifiableSet(new TreeSet<>(complete));
-      copying = Collections.unmodifiableSet(new TreeSet<>(copying));
+      complete = ImmutableSortedSet.copyOf(complete);
+      copying = ImmutableSortedSet.copyOf(copying);
+      leaving = ImmutableSortedSet.copyOf(leaving);
     }
 
     boolean contains(String node) {
@@ -51,21 +62,25 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
       Set<String> others = new TreeSet<>(copying);
       others.remove(node);
       (isComplete ? voters : others).add(node);
-      return new Nodes(voters, others);
+      return new Nodes(voters, others, leaving);
     }
 
-    private Nodes retain(Collection<String> nodes) {
-      Set<String> voters = new TreeSet<>(complete);
-      voters.retainAll(nodes);
-      Set<String> others = new TreeSet<>(copying);
-      others.retainAll(nodes);
-      return new Nodes(voters, others);
+    Nodes retain(Predicate<String> isKept) {
+      return new Nodes(
+          Sets.filter(complete, isKept::test),
+          Sets.filter(copying, isKept::test),
+          Sets.filter(leaving, isKept::test));
+    }
+
+    private Set<String> staying() {
+      return Sets.difference(Sets.union(complete, copying), leaving);
     }
   }
 
-  /** Returns whether a node still copies a shard. */
-  public boolean isCopying() {
-    return shards.values().stream().anyMatch(nodes -> !nodes.copying().isEmpty());
+  /** Returns whether a node still copies or leaves a shard. */
+  public boolean isChanging() {
+    return shards.values().stream()
+        .anyMatch(nodes -> !nodes.copying().isEmpty() || !nodes.leaving().isEmpty());
   }
 
   /** Returns the nodes of a shard; empty if all members have a replica. */
@@ -73,10 +88,10 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
     return Optional.ofNullable(shards.get(group));
   }
 
-  /** Returns the placement in which a node has copied a shard. */
-  ReplicaPlacement copied(String group, String node) {
+  /** Returns this placement with other nodes of a shard. */
+  ReplicaPlacement with(String group, UnaryOperator<Nodes> change) {
     Map<String, Nodes> next = new LinkedHashMap<>(shards);
-    next.computeIfPresent(group, (_, nodes) -> nodes.with(node, true));
+    next.computeIfPresent(group, (_, nodes) -> change.apply(nodes));
     return new ReplicaPlacement(replicas, next);
   }
 
@@ -87,10 +102,14 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
    * @param before members before the change; empty at the first start
    * @param members members after the change
    * @param groups names of all shards after the change, in order
+   * @param down members that do not answer; they get a replica only if there are too few others
    */
   ReplicaPlacement next(
-      Collection<Member> before, Collection<Member> members, Collection<String> groups) {
-    List<String> lasting = lasting(members);
+      Collection<Member> before,
+      Collection<Member> members,
+      Collection<String> groups,
+      Set<String> down) {
+    List<Member> lasting = lasting(members);
     if (shards.isEmpty() && lasting.size() <= replicas) {
       return this;
     }
@@ -102,44 +121,112 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
         now = everywhere(before);
       }
       if (now != null) {
-        next.put(group, now.retain(present));
+        next.put(group, now.retain(present::contains));
       }
     }
-    Map<String, Integer> load = new HashMap<>();
-    next.values()
-        .forEach(
-            nodes -> {
-              nodes.complete().forEach(node -> load.merge(node, 1, Integer::sum));
-              nodes.copying().forEach(node -> load.merge(node, 1, Integer::sum));
-            });
+    Multiset<String> load = load(next.values());
     for (String group : groups) {
-      boolean isNew = !next.containsKey(group);
-      Nodes nodes = next.getOrDefault(group, new Nodes(Set.of(), Set.of()));
-      List<String> others = new ArrayList<>(lasting);
-      others.removeIf(nodes::contains);
-      others.sort(
-          Comparator.<String>comparingInt(node -> load.getOrDefault(node, 0))
-              .thenComparing(Comparator.naturalOrder()));
-      int missing = Math.min(replicas, lasting.size()) - (lasting.size() - others.size());
-      for (String node : others.subList(0, Math.max(0, missing))) {
-        nodes = nodes.with(node, isNew);
-        load.merge(node, 1, Integer::sum);
-      }
-      next.put(group, nodes);
+      Nodes now = next.getOrDefault(group, Nodes.NONE);
+      now.staying().forEach(load::remove);
+      Nodes changed = step(now, !next.containsKey(group), lasting, load, down);
+      load.addAll(changed.staying());
+      next.put(group, changed);
     }
     return new ReplicaPlacement(replicas, next);
   }
 
+  private static Multiset<String> load(Collection<Nodes> placed) {
+    Multiset<String> load = HashMultiset.create();
+    placed.forEach(nodes -> load.addAll(nodes.staying()));
+    return load;
+  }
+
+  /** Adds the missing replicas of a shard. If none is missing, lets the surplus ones leave. */
+  private Nodes step(
+      Nodes now, boolean isNew, List<Member> lasting, Multiset<String> load, Set<String> down) {
+    List<String> chosen = choose(now, lasting, load, down);
+    Nodes next = now;
+    for (String node : chosen) {
+      next = now.contains(node) ? next : next.with(node, isNew);
+    }
+    if (!next.copying().isEmpty() || !Collections.disjoint(chosen, down)) {
+      return next;
+    }
+    Set<String> leaving = new TreeSet<>(next.leaving());
+    lasting.stream()
+        .map(Member::name)
+        .filter(node -> now.contains(node) && !chosen.contains(node))
+        .forEach(leaving::add);
+    return new Nodes(next.complete(), Set.of(), leaving);
+  }
+
+  /**
+   * Returns the nodes for the replicas of a recovered shard.
+   *
+   * @param source node whose replica is continued; it is the first of the result
+   * @param running members that can get a replica, including the source
+   */
+  public List<String> forRecovery(Optional<String> source, List<Member> running) {
+    return choose(
+        source.map(node -> Nodes.NONE.with(node, true)).orElse(Nodes.NONE),
+        running,
+        load(shards.values()),
+        Set.of());
+  }
+
+  /**
+   * Returns the nodes that a shard should have. Prefers its present ones, then those with few
+   * replicas.
+   */
+  private List<String> choose(
+      Nodes now, List<Member> members, Multiset<String> load, Set<String> down) {
+    List<Member> all =
+        members.stream()
+            .filter(member -> !now.leaving().contains(member.name()))
+            .sorted(
+                Comparator.comparing(
+                    Member::name,
+                    Comparator.comparing((String node) -> !now.complete().contains(node))
+                        .thenComparing(node -> !now.contains(node))
+                        .thenComparing(down::contains)
+                        .thenComparingInt(load::count)
+                        .thenComparing(Comparator.naturalOrder())))
+            .toList();
+    List<Member> usable =
+        all.stream()
+            .filter(member -> now.contains(member.name()) || !down.contains(member.name()))
+            .toList();
+    return spread(usable.size() < replicas ? all : usable);
+  }
+
+  /** Returns the first candidates that fulfil the rule for racks. */
+  private List<String> spread(List<Member> candidates) {
+    int size = Math.min(replicas, candidates.size());
+    for (int perRack = (size - 1) / 2; ; perRack++) {
+      Multiset<String> racks = HashMultiset.create();
+      List<String> nodes = new ArrayList<>();
+      for (Member member : candidates) {
+        if (racks.add(member.failureDomain(), 1) < perRack) {
+          nodes.add(member.name());
+        }
+      }
+      if (nodes.size() >= size) {
+        // Four replicas in three racks need a fifth, because one rack has half of them.
+        boolean needsAnother = size > 2 && 2 * perRack == size && nodes.size() > size;
+        return nodes.subList(0, needsAnother ? size + 1 : size);
+      }
+    }
+  }
+
   /** Returns the nodes that will belong to the cluster when all requested changes are complete. */
-  private static List<String> lasting(Collection<Member> members) {
+  private static List<Member> lasting(Collection<Member> members) {
     Set<String> replaced = new TreeSet<>();
     members.stream()
         .filter(member -> member.state() == Member.State.JOINING)
         .forEach(member -> replaced.add(member.replaces()));
     return members.stream()
         .filter(member -> member.isPresent() && member.state() != Member.State.REMOVING)
-        .map(Member::name)
-        .filter(node -> !replaced.contains(node))
+        .filter(member -> !replaced.contains(member.name()))
         .toList();
   }
 
@@ -152,6 +239,6 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
         (member.state() == Member.State.JOINING ? copying : complete).add(member.name());
       }
     }
-    return new Nodes(complete, copying);
+    return new Nodes(complete, copying, Set.of());
   }
 }

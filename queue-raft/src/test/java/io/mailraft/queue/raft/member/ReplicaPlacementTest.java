@@ -22,8 +22,9 @@ class ReplicaPlacementTest {
 
   private static MemberList with(
       MemberList list, String node, State state, String replaces, String... shards) {
-    Member member = new Member(node, new HostPort("127.0.0.1", 7000), state, 0, replaces, Set.of());
-    return list.with(member).placed(list, List.of(shards));
+    Member member =
+        new Member(node, new HostPort("127.0.0.1", 7000), 0, "", state, 0, replaces, Set.of());
+    return list.with(member).placed(list, List.of(shards), Set.of());
   }
 
   private static String text(MemberList list, String shard) {
@@ -75,7 +76,7 @@ class ReplicaPlacementTest {
     assertThat(text(list, "shard-1")).isEqualTo("n1 n2 n4 | n3");
     assertThat(list.replicas("shard-0")).containsExactly("n2", "n3", "n5");
     list = list.withCopied("shard-0", "n5").withCopied("shard-1", "n3");
-    assertThat(list.placement().isCopying()).isFalse();
+    assertThat(list.placement().isChanging()).isFalse();
     list = with(list, "n1", State.REMOVED, "", "shard-0", "shard-1");
     assertThat(text(list, "shard-0")).isEqualTo("n2 n3 n5 | ");
     assertThat(text(list, "shard-1")).isEqualTo("n2 n3 n4 | ");
@@ -87,10 +88,10 @@ class ReplicaPlacementTest {
     MemberList list = first(5, 3, "shard-0");
     list =
         list.withShards(2, new MemberList.Addition(1, 1))
-            .placed(list, List.of("shard-0", "shard-1"));
+            .placed(list, List.of("shard-0", "shard-1"), Set.of());
     assertThat(text(list, "shard-0")).isEqualTo("n1 n2 n3 | ");
     assertThat(text(list, "shard-1")).isEqualTo("n1 n4 n5 | ");
-    list = list.withReplicas(4).placed(list, List.of("shard-0", "shard-1"));
+    list = list.withReplicas(4).placed(list, List.of("shard-0", "shard-1"), Set.of());
     assertThat(text(list, "shard-0")).isEqualTo("n1 n2 n3 | n4");
     assertThat(text(list, "shard-1")).isEqualTo("n1 n4 n5 | n2");
   }

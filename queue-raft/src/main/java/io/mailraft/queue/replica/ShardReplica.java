@@ -1,0 +1,157 @@
+package io.mailraft.queue.replica;
+
+import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.queue.remote.ShardGroup;
+import io.mailraft.queue.shard.Shard;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Life cycle of this node's replica of one shard. It is opened, replaced and deleted as the list of
+ * members requires. For one thread at a time.
+ */
+final class ShardReplica {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardReplica.class);
+  private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
+
+  private final String self;
+  private final String name;
+  private final Shard shard;
+  private final ShardGroup group;
+  private final RaftHost host;
+  private final CurrentMembers members;
+  private final ShardFactory factory;
+
+  ShardReplica(
+      String self,
+      Shard shard,
+      ShardGroup group,
+      RaftHost host,
+      CurrentMembers members,
+      ShardFactory factory) {
+    this.self = self;
+    this.name = group.name();
+    this.shard = shard;
+    this.group = group;
+    this.host = host;
+    this.members = members;
+    this.factory = factory;
+  }
+
+  ShardGroup group() {
+    return group;
+  }
+
+  /**
+   * Completes the changes that this node has missed. The replica must not be open yet.
+   *
+   * @return whether this node has a replica; if not, it uses those of other nodes
+   */
+  boolean prepare() {
+    MemberList list = members.list();
+    replaceIfSuperseded();
+    if (list.version() > 0 && list.isOutside(self, name)) {
+      delete();
+    }
+    if (members.list().hasReplica(self, name) && host.canOpen(name)) {
+      return true;
+    }
+    LOG.info("shard has no replica on this node group={}", name);
+    group.useRemote();
+    return false;
+  }
+
+  /** Returns whether {@link #follow} has work. */
+  boolean isDue() {
+    MemberList list = members.list();
+    return group.isSuperseded() || isCopying(list) || isSurplus(list);
+  }
+
+  /**
+   * Performs the next step. Waits for the disk.
+   *
+   * @return whether this node has begun to use its own replica
+   */
+  boolean follow() {
+    // Read first, so that a replica from before a recovery is moved aside, and never deleted.
+    MemberList list = members.list();
+    if (group.isSuperseded()) {
+      group.useRemote();
+      replaceIfSuperseded();
+    }
+    if (isSurplus(list)) {
+      leave(list);
+    }
+    return isCopying(list) && host.canOpen(name) && copy();
+  }
+
+  private void replaceIfSuperseded() {
+    if (group.isSuperseded()) {
+      MemberList list = members.list();
+      long firstIndex = list.firstIndex(name);
+      try (Shard scratch = factory.idle().create(shard.number())) {
+        group.replace(
+            host.replace(
+                ShardFactory.group(shard),
+                ShardFactory.group(scratch),
+                Shard.eventsLostBefore(firstIndex),
+                list),
+            firstIndex);
+      }
+    }
+  }
+
+  private boolean isCopying(MemberList list) {
+    return group.isRemote()
+        && !list.isLeaving(self, name)
+        && (list.replicas(name).contains(self) || list.hasReplica(self, name));
+  }
+
+  private boolean copy() {
+    if (!host.isOpen(name)) {
+      LOG.info("copying a shard group={}", name);
+      if (!host.open(name)) {
+        return false;
+      }
+    }
+    boolean isComplete = group.useReplica();
+    if (isComplete) {
+      LOG.info("shard copied group={}", name);
+    }
+    return isComplete;
+  }
+
+  private boolean isSurplus(MemberList list) {
+    return host.isOpen(name)
+        && list.version() > 0
+        && (list.isLeaving(self, name) || list.isOutside(self, name));
+  }
+
+  /** Reads stop before the leader removes the replica, because it then gets no more entries. */
+  private void leave(MemberList list) {
+    RaftGroupHandle replica = host.group(name);
+    if (list.isOutside(self, name)) {
+      delete();
+    } else if (replica.leading()) {
+      List<String> others = new ArrayList<>(list.replicas(name));
+      others.removeIf(node -> !list.hasReplica(node, name));
+      Collections.shuffle(others); // The next step tries another node if this one is behind.
+      host.upToDate(name, others, -1)
+          .ifPresent(next -> host.transferLeadership(name, next, TRANSFER_TIMEOUT));
+    } else {
+      group.useRemote();
+    }
+  }
+
+  private void delete() {
+    group.useRemote();
+    group.replace(host.delete(ShardFactory.group(shard)));
+  }
+}
