@@ -8,6 +8,8 @@ import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.NodeDrain;
+import io.mailraft.api.admin.NodeReplica;
+import io.mailraft.api.admin.NodeResources;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaResponse;
@@ -21,6 +23,7 @@ import io.mailraft.api.admin.VerifyStateRequest;
 import io.mailraft.api.admin.VerifyStateResponse;
 import io.mailraft.api.admin.ZoneServer;
 import io.mailraft.api.admin.ZoneStatus;
+import io.mailraft.api.link.HealthReport;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.PoolSource;
@@ -115,6 +118,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
               .setMember(NodeService.toState(member.state()))
               .setRack(member.rack());
       Optional.ofNullable(drains.get(member.name())).ifPresent(node::setDrain);
+      addReport(member, node);
       status.addNodes(node);
     }
     queue.groups().forEach(group -> status.addGroups(group(group)));
@@ -131,6 +135,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .active()
         .forEach(action -> status.addActions(SuspensionRpcs.message(action)));
     status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
+    status.setTolerance(ToleranceReport.of(status.build()));
     observer.onNext(status.build());
     observer.onCompleted();
   }
@@ -170,6 +175,54 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 .setVersion(entry.addresses().getVersion()));
     queue.health().reports().faults(id).forEach(fault -> node.addFaults(fault.getCause()));
     return node.setLive(leased && !unknown).setUnknown(unknown);
+  }
+
+  /** Adds the resources and replicas that a node has reported. */
+  private void addReport(Member member, NodeStatus.Builder node) {
+    Optional<HealthReport> recent = queue.health().reports().of(member.name());
+    HealthReport report = recent.orElse(HealthReport.getDefaultInstance());
+    if (recent.isPresent()) {
+      node.setResources(
+          NodeResources.newBuilder()
+              .setDiskFreeBytes(report.getDiskFreeBytes())
+              .setDiskBytes(report.getDiskBytes())
+              .setHeapUsedBytes(report.getHeapUsedBytes())
+              .setHeapBytes(
+                  queue
+                      .cluster()
+                      .node(member.name())
+                      .map(joined -> joined.addresses().getHeapBytes())
+                      .orElse(0L))
+              .setCacheBytes(report.getCacheBytes()));
+    }
+    for (GroupState group : queue.groups()) {
+      boolean isCopying = queue.members().copying(group.name()).contains(member.name());
+      if (isCopying || queue.members().replicas(group.name()).contains(member.name())) {
+        node.addReplicas(
+            NodeReplica.newBuilder()
+                .setGroup(group.name())
+                .setState(
+                    isCopying || member.state() == Member.State.JOINING
+                        ? "copying"
+                        : replicaState(member.name(), group, report))
+                .setAppliedIndex(report.getAppliedIndexesOrDefault(group.name(), 0)));
+      }
+    }
+  }
+
+  private String replicaState(String node, GroupState group, HealthReport report) {
+    if (report.containsFailedRecords(group.name())) {
+      return "stopped";
+    }
+    if (!report.containsAppliedIndexes(group.name())) {
+      return "unknown";
+    }
+    return queue.members().leaving(group.name()).contains(node)
+        ? "leaving"
+        : group
+            .leader()
+            .map(leader -> leader.equals(node) ? "leader" : "follower")
+            .orElse("no leader");
   }
 
   private GroupStatus group(GroupState group) {

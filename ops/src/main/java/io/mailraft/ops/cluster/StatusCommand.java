@@ -81,6 +81,11 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           "remedy: if this lasts, start the missing nodes, or select another node with --server;"
               + " if a majority is lost permanently, stop this node and run \"mailraft node recover\"");
     }
+    out.println(ConsoleText.printable(status.getTolerance().getSummary()));
+    status
+        .getTolerance()
+        .getRisksList()
+        .forEach(risk -> out.println(ConsoleText.printable("warning: " + risk)));
     status
         .getNoticesList()
         .forEach(notice -> out.println(ConsoleText.printable("notice: " + notice)));

@@ -133,9 +133,13 @@ final class DiskHealth {
         .toList();
   }
 
-  /** Returns a report of this node with the wait of its disk. */
+  /** Returns a report of this node with the wait and the space of its disk. */
   HealthReport addTo(HealthReport report) {
-    return report.toBuilder().setDiskWaitPercent(latency.waitPercent()).build();
+    return report.toBuilder()
+        .setDiskWaitPercent(latency.waitPercent())
+        .setDiskFreeBytes(space.freeBytes())
+        .setDiskBytes(space.totalBytes())
+        .build();
   }
 
   /**

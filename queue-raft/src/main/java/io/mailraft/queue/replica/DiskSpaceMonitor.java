@@ -28,6 +28,7 @@ public final class DiskSpaceMonitor {
   private final long lowBytes;
   private volatile String problem = "";
   private volatile long freeBytes;
+  private volatile long totalBytes;
 
   /**
    * @throws IOException if the file system of the directory cannot be determined
@@ -36,7 +37,8 @@ public final class DiskSpaceMonitor {
     this.directory = directory;
     this.store = Files.getFileStore(directory);
     this.minFreeBytes = minFreeBytes;
-    this.lowBytes = Math.min(store.getTotalSpace() / 10, LOW_BYTES_MAX);
+    this.totalBytes = store.getTotalSpace();
+    this.lowBytes = Math.min(totalBytes / 10, LOW_BYTES_MAX);
     check();
   }
 
@@ -44,6 +46,8 @@ public final class DiskSpaceMonitor {
   void check() {
     try {
       freeBytes = store.getUsableSpace();
+      totalBytes = store.getTotalSpace(); // Volumes can grow.
+
       problem =
           freeBytes < minFreeBytes
               ? "the disk of %s is nearly full: %d MiB are free (queue.minFreeBytes: %s)"
@@ -65,6 +69,10 @@ public final class DiskSpaceMonitor {
   /** Returns the free disk space, as of the last check. */
   public long freeBytes() {
     return freeBytes;
+  }
+
+  long totalBytes() {
+    return totalBytes;
   }
 
   /** Returns whether little space is left above {@code queue.minFreeBytes}. */

@@ -699,9 +699,14 @@ public final class NodeReplicas implements AutoCloseable {
     control.clock().time().ifPresent(report::setThrottleTime);
     clock.addTo(report);
     progress.addTo(report);
+    report.setHeapUsedBytes(Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
+    report.setCacheBytes(host.cacheBytes());
     for (int group = 0; group < groups.size(); group++) {
       String name = groups.get(group).name();
       checksums.get(group).last().ifPresent(digest -> report.putDigests(name, digest));
+      if (host.isOpen(name)) {
+        report.putAppliedIndexes(name, Math.max(0, host.group(name).applied().index()));
+      }
     }
     return report.build();
   }

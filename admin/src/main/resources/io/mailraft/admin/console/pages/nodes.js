@@ -6,18 +6,26 @@ import { Changes, ObjectHeader } from "../object.js";
 import { ProblemList } from "../problems.js";
 import { Restrictions } from "../restrictions.js";
 import { link } from "../router.js";
-import { Cluster, DialogButton, Empty, ReasonButton, Result, State, Table, Text, Time, html, plural, useRole } from "../ui.js";
+import { Cluster, DialogButton, Empty, ReasonButton, Result, State, Table, Text, Time, html, number, plural, useRole } from "../ui.js";
 import { SiteTabs } from "./sites.js";
 import { SourceTable, sourcesOf } from "./sources.js";
 
 const stateOf = (node) => (node.faults.length > 0 ? "sick" : !node.live ? (node.unknown ? "unknown" : "down") : node.drain ? "draining" : "up");
 
+const size = (bytes) => (bytes < 2 ** 30 ? `${number(Math.round(bytes / 2 ** 20))} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`);
+
+const Tolerance = ({ summary, nodes, risks }) => html`
+  <p class="notice ${nodes < 0 ? "bad" : nodes === 0 || risks.length > 0 ? "warn" : "good"}">${[summary, ...risks].join(".\n")}.</p>
+`;
+
 export function NodeTable() {
-  const { nodes, node: own } = useContext(Cluster);
+  const { nodes, node: own, tolerance } = useContext(Cluster);
+  const hasRacks = nodes.some((node) => node.rack);
   return html`
+    ${tolerance && html`<${Tolerance} ...${tolerance} />`}
     <${Table} label="Nodes">
       <thead>
-        <tr><th>Node</th><th>State</th><th>Version</th><th>Addresses</th></tr>
+        <tr><th>Node</th><th>State</th>${hasRacks && html`<th>Rack</th>`}<th>Version</th><th>Addresses</th></tr>
       </thead>
       <tbody>
         ${nodes.map(
@@ -25,6 +33,7 @@ export function NodeTable() {
             <tr key=${node.name}>
               <th><a href=${link(["nodes", node.name])}>${node.name}</a></th>
               <td><${State} value=${stateOf(node)} /> ${node.faults.join(", ").replaceAll("-", " ")}</td>
+              ${hasRacks && html`<td>${node.rack}</td>`}
               <td>${node.version}${node.name === own && html` <span class="muted">this node</span>`}</td>
               <td>
                 ${node.sources.join(", ")}
@@ -63,6 +72,8 @@ export function Node({ name }) {
     `}
     <dl class="facts">
       <div><dt>Version</dt><dd>${node.version || "unknown"}</dd></div>
+      <div><dt>Rack</dt><dd>${node.rack || "none"}</dd></div>
+      <${Resources} used=${node.resources} />
       <div><dt>SMTP</dt><dd>${node.smtp.join(", ") || "unknown"}</dd></div>
       <div><dt>HTTP</dt><dd>${node.http || "unknown"}</dd></div>
       <div>
@@ -82,9 +93,40 @@ export function Node({ name }) {
       <h2 id="sources">Sources</h2>
       <${SourceTable} names=${sources} />
     </section>
+    <section aria-labelledby="replicas">
+      <h2 id="replicas">Replicas</h2>
+      <${ReplicaTable} replicas=${node.replicas} />
+    </section>
     <${Changes} name=${name} />
   `;
 }
+
+const Resources = ({ used }) => html`
+  <div><dt>Disk</dt><dd>${used ? `${size(used.diskFreeBytes)} free of ${size(used.diskBytes)}` : "unknown"}</dd></div>
+  <div>
+    <dt>Memory</dt>
+    <dd>${used ? `heap ${size(used.heapUsedBytes)} of ${size(used.heapBytes)}, databases ${size(used.cacheBytes)}` : "unknown"}</dd>
+  </div>
+`;
+
+const ReplicaTable = ({ replicas }) => html`
+  <${Table} label="Replicas">
+    <thead>
+      <tr><th>Group</th><th>State</th><th class="number">Last applied entry</th></tr>
+    </thead>
+    <tbody>
+      ${replicas.map(
+        (replica) => html`
+          <tr key=${replica.group}>
+            <th>${replica.group}</th>
+            <td><${State} value=${replica.state} /></td>
+            <td class="number">${replica.appliedIndex > 0 ? number(replica.appliedIndex) : ""}</td>
+          </tr>
+        `,
+      )}
+    </tbody>
+  <//>
+`;
 
 function DrainButton({ node, onDone }) {
   if (!useRole("OPERATE")) {
