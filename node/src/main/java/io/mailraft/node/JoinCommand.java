@@ -128,7 +128,8 @@ final class JoinCommand extends LocalCommand {
     DataDirectory.prepare(data);
     try (DataDirectoryLock _ = DataDirectoryLock.take(data)) {
       HostPort address = ownAddress.isPresent() ? ownAddress.get() : ClusterJoin.ownAddress(token);
-      checkAddress(address);
+      Optional<HostPort> listen = config.cluster().listen();
+      checkAddress(listen.orElse(address), listen.isPresent() ? "cluster.listen" : "--address");
       refuseToLoseMail(config, out);
       MembershipFile received =
           new ClusterJoin(
@@ -233,11 +234,11 @@ final class JoinCommand extends LocalCommand {
   }
 
   /** Checks whether the new node will be able to listen on its address. */
-  private static void checkAddress(HostPort address) throws IOException {
+  private static void checkAddress(HostPort address, String setting) throws IOException {
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(address.toSocketAddress());
     } catch (IOException e) {
-      throw BindErrors.describe(address, "--address", e);
+      throw BindErrors.describe(address, setting, e);
     }
   }
 

@@ -8,6 +8,7 @@ import io.mailraft.queue.store.StoreException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.security.Security;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Main program of a node. {@code start} runs the node and prints one line when it accepts mail.
  * {@code node join} makes this machine a node of a cluster. {@code node rejoin} gives a stopped
  * node empty replicas and copies all data from the other nodes. {@code node recover} continues a
- * cluster from the data of one stopped node.
+ * cluster from the data of one stopped node. {@code node move} sets new addresses.
  *
  * <p>Exit status as in sysexits: 0 after an orderly stop, 2 for a wrong command line, 70 after an
  * internal error, 74 if a file, disk or port cannot be used, 78 for invalid settings. If memory
@@ -33,6 +34,10 @@ public final class Main {
     System.setProperty("com.linecorp.armeria.warnNettyVersions", "false");
     // Renegotiation lets a client force one expensive handshake after another on a connection.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+    // The JDK and gRPC would each keep the address of a node that has moved for 30 s.
+    Security.setProperty("networkaddress.cache.ttl", "3");
+    Security.setProperty("networkaddress.cache.negative.ttl", "3");
+    System.setProperty("networkaddress.cache.ttl", "3");
     MailLibrary.configure();
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     PrintStream err = new PrintStream(System.err, true, StandardCharsets.UTF_8);
@@ -58,7 +63,7 @@ public final class Main {
       err.println("mailraft: " + e.getMessage());
       err.println(
           "usage: mailraft start --help, mailraft node join --help, mailraft node rejoin --help,"
-              + " mailraft node recover --help, or mailraft account --help");
+              + " mailraft node recover --help, mailraft node move --help, or mailraft account --help");
       return LocalCommand.USAGE;
     }
     if (command.asksHelp()) {
@@ -123,6 +128,7 @@ public final class Main {
         switch (name) {
           case "start" -> new StartCommand(Runtime.getRuntime()::halt);
           case "node join" -> new JoinCommand();
+          case "node move" -> new MoveCommand();
           case "node rejoin" -> new RejoinCommand();
           case "node recover" -> new RecoverCommand();
           default -> throw new IllegalArgumentException("unknown command " + name);

@@ -4,9 +4,9 @@
  * <h2>Purpose</h2>
  *
  * The script {@code mailraft} runs {@link io.mailraft.ops.Main} for all commands except {@code
- * start}, {@code node join}, {@code node rejoin} and {@code node recover}. The commands send gRPC
- * requests to the admin port of a node. {@code demo} starts a cluster on this machine and kills its
- * leader.
+ * start}, {@code node join}, {@code node move}, {@code node rejoin} and {@code node recover}. The
+ * commands send gRPC requests to the admin port of a node. {@code demo} starts a cluster on this
+ * machine and kills its leader.
  *
  * <h2>Invariants</h2>
  *

@@ -83,6 +83,7 @@ public final class LoneQueue {
                 ClusterConfig.REPLICAS,
                 Map.of("n1", new HostPort("127.0.0.1", FreePorts.free(1).getFirst())),
                 Optional.empty(),
+                Optional.empty(),
                 directory.resolve("cluster.secret"),
                 Duration.ofMillis(300),
                 Duration.ofSeconds(1)),

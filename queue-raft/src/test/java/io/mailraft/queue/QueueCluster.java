@@ -215,6 +215,7 @@ public final class QueueCluster implements AutoCloseable {
             replicas,
             configured.computeIfAbsent(node, first -> Map.copyOf(peers)),
             Optional.empty(),
+            Optional.empty(),
             directory.resolve("cluster.secret"),
             ELECTION,
             leaseTerm),

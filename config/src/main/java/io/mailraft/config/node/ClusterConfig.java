@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param shards number of queue shards, 1 to 256
  * @param replicas replicas of each shard, 3 to 9; fewer if the cluster has fewer nodes
  * @param peers Raft address of every node by its id, in the order of the file; includes this node
+ * @param listen address of the Raft port; empty: that at which the other nodes reach this one
  * @param tls certificates for the Raft port; required if a peer's address is not loopback
  * @param secretFile secret that nodes on loopback without {@code tls} share
  * @param electionTimeout minimum election timeout of a follower; the maximum is twice as long
@@ -25,6 +26,7 @@ public record ClusterConfig(
     int shards,
     int replicas,
     Map<String, HostPort> peers,
+    Optional<HostPort> listen,
     Optional<PeerCertificateFiles> tls,
     Path secretFile,
     Duration electionTimeout,

@@ -58,10 +58,15 @@ public final class ClusterReader {
             ClusterConfig.REPLICAS_MAX);
     YamlSection peerSection = section.section("peers");
     Map<String, HostPort> peers = peers(peerSection, node.id());
+    Optional<HostPort> listen = section.value("listen", ClusterReader::peer);
     Optional<PeerCertificateFiles> tls =
         tls(section).or(() -> PeerCertificateFiles.findIssued(node.dataDir()));
     if (!section.has("tls") && tls.isEmpty()) {
       refuseOpenPeers(peerSection, peers);
+      if (listen.isPresent() && peers.size() > 1) {
+        section.refuse(
+            "listen", "needs TLS between the nodes; set cluster.tls, or remove this key");
+      }
     }
     Path secretFile =
         section.value(
@@ -88,7 +93,7 @@ public final class ClusterReader {
     }
     section.end();
     return new ClusterConfig(
-        name, shards, replicas, peers, tls, secretFile, electionTimeout, leaseTerm);
+        name, shards, replicas, peers, listen, tls, secretFile, electionTimeout, leaseTerm);
   }
 
   public static boolean isNodeId(String text) {

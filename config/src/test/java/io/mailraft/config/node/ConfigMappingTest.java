@@ -50,6 +50,7 @@ final class ConfigMappingTest {
           replicas: 7
           peers: { n9: "192.0.2.9:7100", n2: "[2001:db8::2]:7101", n1: "mail-1.example.net:7102" }
           tls: { certificate: %1$s, key: %2$s, authority: %3$s }
+          listen: "0.0.0.0:7200"
           secretFile: /srv/mailraft/cluster.secret
           electionTimeout: 1500ms
           leaseTerm: 10s
@@ -141,6 +142,7 @@ final class ConfigMappingTest {
                     "n9", new HostPort("192.0.2.9", 7100),
                     "n2", new HostPort("2001:db8::2", 7101),
                     "n1", new HostPort("mail-1.example.net", 7102)),
+                Optional.of(new HostPort("0.0.0.0", 7200)),
                 Optional.of(new PeerCertificateFiles(certificate, key, authority)),
                 Path.of("/srv/mailraft/cluster.secret"),
                 Duration.ofMillis(1500),

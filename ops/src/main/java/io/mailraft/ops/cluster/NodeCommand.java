@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "node",
     description =
-        "Adds, drains and removes nodes, replaces their keys, and repairs the data of a stopped node.",
+        "Adds, drains, moves and removes nodes, replaces their keys, and repairs the data of a stopped node.",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       NodeTokenCommand.class,
@@ -15,6 +15,7 @@ import picocli.CommandLine.Command;
       NodeUndrainCommand.class,
       NodeRemoveCommand.class,
       NodeRotateKeysCommand.class,
+      NodeCommand.Move.class,
       NodeCommand.Rejoin.class,
       NodeCommand.Recover.class
     })
@@ -25,6 +26,12 @@ public final class NodeCommand {
   @Command(name = "join", description = "Makes this machine a node of a cluster.")
   static final class Join {
     private Join() {}
+  }
+
+  /** As {@link Join}. */
+  @Command(name = "move", description = "Sets new addresses of nodes on a stopped node.")
+  static final class Move {
+    private Move() {}
   }
 
   /** As {@link Join}. */

@@ -13,6 +13,7 @@ import java.util.Optional;
  *
  * @param node id of this node, a key of {@code peers}
  * @param peers Raft address of every node by its id, at the start
+ * @param listen address of the Raft port, if it differs from that in {@code peers}
  * @param cluster name of the cluster; clusters of different names cannot exchange log entries
  * @param directory directory of logs, snapshots and databases; for one process at a time
  * @param electionTimeout shortest time without a leader after which a follower stands for election
@@ -26,6 +27,7 @@ import java.util.Optional;
 public record RaftHostSettings(
     String node,
     Map<String, HostPort> peers,
+    Optional<HostPort> listen,
     String cluster,
     Path directory,
     Duration electionTimeout,
@@ -51,11 +53,17 @@ public record RaftHostSettings(
     }
   }
 
+  /** Returns the address at which the other nodes reach this one. */
   public HostPort address() {
     HostPort address = peers.get(node);
     if (address == null) {
       throw new IllegalStateException("no address for " + node);
     }
     return address;
+  }
+
+  /** Returns the address of the Raft port. */
+  public HostPort listenAddress() {
+    return listen.orElseGet(this::address);
   }
 }

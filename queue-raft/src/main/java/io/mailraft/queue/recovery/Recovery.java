@@ -109,7 +109,7 @@ public final class Recovery implements AutoCloseable {
               clock,
               control,
               shards,
-              stored.version() > known.list().version() ? stored : known.list(),
+              stored.version() > known.list().version() ? known.withMoves(stored) : known.list(),
               storage);
       boolean usable = false;
       try {

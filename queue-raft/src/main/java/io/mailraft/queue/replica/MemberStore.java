@@ -74,7 +74,7 @@ public final class MemberStore {
             ControlStateMachine.MEMBERS,
             ControlStateMachine.MEMBERS_KEY,
             stored -> {
-              MemberList list = stored.orElseGet(current::list);
+              MemberList list = stored.orElseGet(current::replicated);
               MemberList next = change.apply(list);
               return next.version() == list.version() ? stored : Optional.of(placed(next, list));
             })
@@ -89,11 +89,11 @@ public final class MemberStore {
   }
 
   /**
-   * Stores the racks that the nodes report, and the placement that the running nodes allow. Writes
-   * nothing if the list has both.
+   * Stores the racks and addresses that the nodes report, and the placement that the running nodes
+   * allow. Writes nothing if the list has both.
    */
   void refresh() throws QueueException {
-    MemberList known = current.list();
+    MemberList known = current.replicated();
     if (refreshed(known).version() != known.version()) {
       var _ = changeList(this::refreshed);
     }
@@ -103,12 +103,18 @@ public final class MemberStore {
     MemberList next = list;
     for (Member member : list.present()) {
       Member reported =
-          member.withRack(
-              replicas
-                  .reports()
-                  .of(member.name())
-                  .map(HealthReport::getRack)
-                  .orElse(member.rack()));
+          current
+              .list()
+              .member(member.name())
+              .filter(known -> known.moves() > member.moves())
+              .map(member::withAddressOf)
+              .orElse(member)
+              .withRack(
+                  replicas
+                      .reports()
+                      .of(member.name())
+                      .map(HealthReport::getRack)
+                      .orElse(member.rack()));
       next = reported.equals(member) ? next : next.with(reported);
     }
     // Otherwise the list can come from the settings of this node alone.

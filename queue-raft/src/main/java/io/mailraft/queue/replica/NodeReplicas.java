@@ -244,6 +244,7 @@ public final class NodeReplicas implements AutoCloseable {
             broken.accept(cause);
           }
         });
+    reports.addListener((node, report, _) -> host.history().onAnswer(node, report.getMarks()));
     host.beforeOpen(this::followRemoteShards);
     groups.add(host.group(specs.getFirst().name()));
     addLocal(specs.getFirst().name());
@@ -509,14 +510,16 @@ public final class NodeReplicas implements AutoCloseable {
 
   /**
    * Creates clients of new members, and closes those of removed ones. The client of a member whose
-   * address has changed is replaced when the old address does not answer any more.
+   * address has changed is replaced when the old address fails, or the new one answers.
    */
   private synchronized void updatePeerClients() {
     Map<String, HostPort> addresses = members.addresses();
     peerClients.forEach(
         (peer, client) -> {
           HostPort address = addresses.get(peer);
-          if (address == null || (!client.address().equals(address) && client.isUnreachable())) {
+          if (address == null
+              || (!client.address().equals(address)
+                  && (client.isUnreachable() || host.usesAddress(peer, address)))) {
             peerClients.remove(peer);
             client.close();
           }
@@ -561,6 +564,8 @@ public final class NodeReplicas implements AutoCloseable {
     return new RaftHostSettings(
         settings.node().id(),
         members.addresses(),
+        // Until its first token, a node has no certificate, and stays on loopback.
+        cluster.listen().filter(_ -> cluster.tls().isPresent()),
         cluster.name(),
         directory(settings),
         cluster.electionTimeout(),
@@ -700,7 +705,7 @@ public final class NodeReplicas implements AutoCloseable {
     clock.addTo(report);
     progress.addTo(report);
     report.setHeapUsedBytes(Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
-    report.setCacheBytes(host.cacheBytes());
+    report.setCacheBytes(host.cacheBytes()).setMarks(host.history().marks());
     for (int group = 0; group < groups.size(); group++) {
       String name = groups.get(group).name();
       checksums.get(group).last().ifPresent(digest -> report.putDigests(name, digest));

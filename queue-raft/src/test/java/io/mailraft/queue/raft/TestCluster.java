@@ -102,6 +102,12 @@ public final class TestCluster implements AutoCloseable {
     return this;
   }
 
+  /** Ends the check of append requests, for a test that violates the assumptions of Raft. */
+  TestCluster withoutInvariants() {
+    invariants.close();
+    return this;
+  }
+
   /** Adds an interceptor to the Raft ports of the nodes. */
   public TestCluster withInterceptor(ServerInterceptor interceptor) {
     services = server -> server.intercept(interceptor);
@@ -165,6 +171,7 @@ public final class TestCluster implements AutoCloseable {
     return new RaftHostSettings(
         node,
         links.map(silentLinks -> silentLinks.addressesFor(node)).orElse(peers),
+        Optional.empty(),
         name,
         data(node),
         electionTimeout,

@@ -127,6 +127,7 @@ class JoinTokensTest {
             ClusterConfig.REPLICAS,
             Map.of(),
             Optional.empty(),
+            Optional.empty(),
             directory,
             Duration.ofSeconds(1),
             Duration.ofSeconds(5)),

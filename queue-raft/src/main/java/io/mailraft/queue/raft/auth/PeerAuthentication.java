@@ -43,11 +43,12 @@ import org.slf4j.LoggerFactory;
  * nodes, and of new nodes to the {@link JoinService}, are rejected.
  *
  * <p>With TLS, the certificate of the caller must contain the host of a member. If the cluster
- * issues the certificates, it must also have one of the {@link Member#keys} of this member. Without
- * TLS, the caller must prove that it knows the {@link ClusterSecret}. Several nodes can share a
- * host or the secret, so a call can come from any of a set of nodes. A request must name one of
- * them as its sender. Requests of unknown types are rejected. The rejected requests include those
- * of Ratis' client and admin services, which this program uses only inside its own process.
+ * issues the certificates, it must instead have one of the {@link Member#keys} of a member, which
+ * do not change when the node moves. Without TLS, the caller must prove that it knows the {@link
+ * ClusterSecret}. Several nodes can share a host or the secret, so a call can come from any of a
+ * set of nodes. A request must name one of them as its sender. Requests of unknown types are
+ * rejected. The rejected requests include those of Ratis' client and admin services, which this
+ * program uses only inside its own process.
  */
 public final class PeerAuthentication implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(PeerAuthentication.class);
@@ -188,7 +189,9 @@ public final class PeerAuthentication implements ServerInterceptor {
       SubjectAltNames names = SubjectAltNames.of(session);
       known.forEach(
           (node, member) -> {
-            if (names.include(member.address().host()) && key.map(member::canHave).orElse(true)) {
+            if (key.filter(_ -> !member.keys().isEmpty())
+                .map(member::canHave)
+                .orElseGet(() -> names.include(member.address().host()))) {
               callers.add(node);
             }
           });

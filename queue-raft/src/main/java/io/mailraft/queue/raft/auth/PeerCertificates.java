@@ -164,6 +164,17 @@ public final class PeerCertificates {
     }
   }
 
+  private boolean isMemberAt(@Nullable String host, X509Certificate certificate) {
+    String key = fingerprint(certificate.getPublicKey());
+    return members.get().stream()
+        .flatMap(list -> list.present().stream())
+        .anyMatch(
+            member ->
+                member.keys().contains(key)
+                    && (member.address().host().equals(host)
+                        || ("[" + member.address().host() + "]").equals(host)));
+  }
+
   /** Returns the key manager for both sides of connections. */
   public X509ExtendedKeyManager keyManager() {
     return new Keys();
@@ -340,6 +351,11 @@ public final class PeerCertificates {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
         throws CertificateException {
+      if (isMemberAt(engine.getPeerHost(), chain[0])) {
+        // Without the check of the host: a node that has moved can still have its old certificate.
+        current.trust().checkServerTrusted(signed(chain), authType);
+        return;
+      }
       current.trust().checkServerTrusted(signed(chain), authType, engine);
       checkMember(chain[0]);
     }

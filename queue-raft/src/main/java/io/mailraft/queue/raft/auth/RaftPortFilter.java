@@ -6,7 +6,9 @@ import io.mailraft.queue.store.StoreException;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.conf.Parameters;
@@ -35,7 +37,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
  * <p>Requests that append entries pass the group's {@link UnappliedBacklog}.
  */
 public final class RaftPortFilter {
-  /** Methods that a node rejects while it catches up. */
+  /** Methods that a node rejects while it must not vote. */
   private static final Set<String> MEMBER_METHODS = Set.of("requestVote", "startLeaderElection");
 
   private RaftPortFilter() {}
@@ -47,7 +49,8 @@ public final class RaftPortFilter {
    * @param backlogs returns the backlog of the group with an id; empty if this node has no such
    *     group
    * @param appenders gets the log appenders of this server
-   * @param catchingUp whether this node must neither vote nor become a candidate
+   * @param isAcceptable returns false for an append request that must be dropped
+   * @param abstains whether this node must neither vote nor become a candidate
    */
   public static Parameters parameters(
       Optional<PeerCertificates> tls,
@@ -55,7 +58,8 @@ public final class RaftPortFilter {
       PeerAuthentication authentication,
       Function<ByteString, Optional<UnappliedBacklog>> backlogs,
       LogAppenders appenders,
-      boolean catchingUp) {
+      Predicate<AppendEntriesRequestProto> isAcceptable,
+      BooleanSupplier abstains) {
     Parameters parameters = new Parameters();
     parameters.put(LogAppenders.PARAMETER, appenders, LogAppenders.class);
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -64,7 +68,7 @@ public final class RaftPortFilter {
             services
                 .apply(
                     forNewNodes(builder, tls, authentication)
-                        .intercept(new RequestFilter(backlogs, catchingUp)))
+                        .intercept(new RequestFilter(backlogs, isAcceptable, abstains)))
                 // gRPC calls the last interceptor first.
                 .intercept(authentication));
     tls.ifPresent(certificates -> GrpcConfigKeys.TLS.setConf(parameters, config(certificates)));
@@ -114,9 +118,11 @@ public final class RaftPortFilter {
     return tls.map(certificates -> GrpcUtil.buildSslContextForClient(config(certificates)));
   }
 
-  /** Rejects votes while this node catches up, and installs the filter of append requests. */
+  /** Rejects votes while this node abstains, and installs the filter of append requests. */
   private record RequestFilter(
-      Function<ByteString, Optional<UnappliedBacklog>> backlogs, boolean catchingUp)
+      Function<ByteString, Optional<UnappliedBacklog>> backlogs,
+      Predicate<AppendEntriesRequestProto> isAcceptable,
+      BooleanSupplier abstains)
       implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -124,24 +130,32 @@ public final class RaftPortFilter {
       String service = call.getMethodDescriptor().getServiceName();
       String lower = service == null ? "" : service.toLowerCase(Locale.ROOT);
       String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
-      if (catchingUp && lower.contains("raftserverprotocol") && MEMBER_METHODS.contains(method)) {
+      if (abstains.getAsBoolean()
+          && lower.contains("raftserverprotocol")
+          && MEMBER_METHODS.contains(method)) {
         call.close(
-            Status.UNAVAILABLE.withDescription("this node is catching up and does not vote"),
+            Status.UNAVAILABLE.withDescription("this node lacks data and does not vote"),
             new Metadata());
         return new ServerCall.Listener<>() {};
       }
       ServerCall.Listener<Q> listener = next.startCall(call, headers);
-      return method.equals("appendEntries") ? new AppendListener<>(listener, backlogs) : listener;
+      return method.equals("appendEntries")
+          ? new AppendListener<>(listener, backlogs, isAcceptable)
+          : listener;
     }
   }
 
   /** Forwards append requests as soon as there is room for their entries. */
   private static final class AppendListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Function<ByteString, Optional<UnappliedBacklog>> backlogs;
+    private final Predicate<AppendEntriesRequestProto> isAcceptable;
 
     AppendListener(
-        ServerCall.Listener<Q> to, Function<ByteString, Optional<UnappliedBacklog>> backlogs) {
+        ServerCall.Listener<Q> to,
+        Function<ByteString, Optional<UnappliedBacklog>> backlogs,
+        Predicate<AppendEntriesRequestProto> isAcceptable) {
       super(to);
+      this.isAcceptable = isAcceptable;
       this.backlogs = backlogs;
     }
 
@@ -149,6 +163,9 @@ public final class RaftPortFilter {
     public void onMessage(Q message) {
       if (!(message instanceof AppendEntriesRequestProto append)) {
         super.onMessage(message);
+        return;
+      }
+      if (!isAcceptable.test(append)) {
         return;
       }
       Optional<UnappliedBacklog> backlog =

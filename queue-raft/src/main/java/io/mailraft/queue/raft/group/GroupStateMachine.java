@@ -100,6 +100,7 @@ public final class GroupStateMachine extends BaseStateMachine {
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private volatile @Nullable ReplicaDatabase database;
   private volatile @Nullable CommittedIndexFile committedIndexFile;
+  private volatile long committedAtStart = -1;
 
   GroupStateMachine(GroupSpec spec, RocksMemory memory, long snapshotLogBytes, Events events) {
     this.spec = spec;
@@ -170,6 +171,7 @@ public final class GroupStateMachine extends BaseStateMachine {
         snapshotPosition().getIndex(),
         RatisProperties.APPEND_BYTES_MAX);
     committedIndexFile = indexFile;
+    committedAtStart = indexFile.index();
     ReplicaDatabase opened =
         new ReplicaDatabase(storage.root(), spec.replicatedState().tables(), memory, this::fail);
     database = opened;
@@ -209,7 +211,7 @@ public final class GroupStateMachine extends BaseStateMachine {
   }
 
   /** Returns the position of the newest snapshot; that before the first entry if there is none. */
-  private TermIndex snapshotPosition() {
+  TermIndex snapshotPosition() {
     SnapshotInfo latest = storage.getLatestSnapshot();
     return latest == null ? TermIndex.INITIAL_VALUE : latest.getTermIndex();
   }
@@ -419,6 +421,11 @@ public final class GroupStateMachine extends BaseStateMachine {
     if (file != null && !hasFailed()) {
       file.advance(index);
     }
+  }
+
+  /** Returns the committed index that the previous process has saved; -1 if there is none. */
+  long savedCommittedIndex() {
+    return committedAtStart;
   }
 
   /** Stops the replica permanently. Only the first reason is recorded. */

@@ -20,12 +20,14 @@ import io.mailraft.queue.raft.auth.SecretCredentials;
 import io.mailraft.queue.raft.group.CommittedIndexFile;
 import io.mailraft.queue.raft.group.GroupFiles;
 import io.mailraft.queue.raft.group.GroupReplica;
+import io.mailraft.queue.raft.group.LogConflict;
 import io.mailraft.queue.raft.group.LogMetrics;
 import io.mailraft.queue.raft.group.RecordFilter;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.raft.member.RemovedNodeException;
+import io.mailraft.queue.raft.member.StorageHistory;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.raft.member.StorageRegistry;
@@ -62,12 +64,14 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -77,6 +81,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.util.ExitUtils;
@@ -123,6 +128,12 @@ public final class RaftHost implements AutoCloseable {
   private final RaftPortConnections connections;
   private final List<Consumer<Throwable>> listeners = new ArrayList<>();
   private final RaftMaintenance maintenance;
+  private final StorageHistory history;
+  private final PeriodicTasks historyTask;
+
+  /** See {@link StorageMembership#exclusion}; set before it is on disk. */
+  private final AtomicReference<@Nullable String> exclusion = new AtomicReference<>();
+
   private final Semaphore memberChanges = new Semaphore(0);
   private final UnappliedBacklog.Room room =
       new UnappliedBacklog.Room(HeapShare.UNAPPLIED_ENTRIES.limit());
@@ -188,6 +199,9 @@ public final class RaftHost implements AutoCloseable {
       boolean catchingUp) {
     this.maintenance = new RaftMaintenance(tasks);
     this.settings = settings;
+    this.history = new StorageHistory(settings.node(), settings.directory(), this::onOutdated);
+    // A platform thread, because a virtual one would hold its carrier while the disk hangs.
+    this.historyTask = tasks.group(Thread.ofPlatform().daemon().name("storage-marks"));
     this.members = members;
     this.catchingUp = catchingUp;
     this.services = services;
@@ -368,6 +382,7 @@ public final class RaftHost implements AutoCloseable {
       switch (membership.state()) {
         case MEMBER -> {
           registration(membership).announce();
+          checkNotExcluded(membership);
           open(membership);
         }
         case NEW -> {
@@ -414,6 +429,8 @@ public final class RaftHost implements AutoCloseable {
     PrivateFiles.createDirectories(settings.directory());
     StorageMembership membership = StorageMembership.open(settings.directory());
     ownStorage = membership;
+    checkNotExcluded(membership);
+    history.open(membership.storage().getNumber());
     Set<String> registered = new HashSet<>(membership.peers().keySet());
     registered.add(settings.node());
     MemberList list = members.list();
@@ -485,6 +502,7 @@ public final class RaftHost implements AutoCloseable {
       open(raftServer, replica, list);
     }
     membership.addGroups(placed.stream().map(GroupReplica::name).collect(Collectors.toSet()));
+    historyTask.every("raft-storage-marks", StorageHistory.INTERVAL, history::review);
     maintenance.schedule("raft-commit-indexes", INDEX_INTERVAL, this::saveCommittedIndexes);
     maintenance.schedule(
         "raft-aborted-snapshots",
@@ -559,7 +577,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private StorageRegistration registration(StorageMembership membership) {
-    return new StorageRegistration(settings, members, clientTls(), membership);
+    return new StorageRegistration(settings, members, clientTls(), membership, history);
   }
 
   /** Returns the file of a replica's term and vote. */
@@ -719,17 +737,82 @@ public final class RaftHost implements AutoCloseable {
                                         settings.cluster(),
                                         members,
                                         membership,
+                                        history,
                                         this::terms)
                                     .definition())),
                 authentication,
-                group ->
-                    replicas.values().stream()
-                        .filter(replica -> replica.id().toByteString().equals(group))
-                        .findFirst()
-                        .map(GroupReplica::backlog),
+                group -> find(group).map(GroupReplica::backlog),
                 appenders,
-                catchingUp))
+                this::isAcceptable,
+                () -> catchingUp || exclusion.get() != null))
         .build();
+  }
+
+  private Optional<GroupReplica> find(ByteString id) {
+    return replicas.values().stream()
+        .filter(replica -> replica.id().toByteString().equals(id))
+        .findFirst();
+  }
+
+  private boolean isAcceptable(AppendEntriesRequestProto append) {
+    String leader = append.getServerRequest().getRequestorId().toStringUtf8();
+    find(append.getServerRequest().getRaftGroupId().getId())
+        .ifPresent(
+            replica ->
+                LogConflict.find(replica, append)
+                    .ifPresent(
+                        index ->
+                            exclude(
+                                "has the confirmed entry %d of %s, but the leader %s has another one. Probably the disk of a node was set back. Only this node may have some mail: first save it with \"mailraft backup --data-dir\". Then"
+                                    .formatted(index, replica.name(), leader))));
+    return exclusion.get() == null;
+  }
+
+  private void onOutdated(String witness) {
+    exclude(
+        "is an old copy or a clone: node %s knows a later state of it, so it must not vote. If another machine runs node %s, delete this copy. Otherwise:"
+            .formatted(witness, settings.node()));
+  }
+
+  /** Ends votes and writes at once, and then stops the node permanently. Does not block. */
+  private void exclude(String reason) {
+    if (exclusion.compareAndSet(null, reason)) {
+      replicas.values().forEach(GroupReplica::prepareClose);
+      Thread.ofPlatform().daemon().name("exclusion").start(this::stopExcluded);
+    }
+  }
+
+  private synchronized void stopExcluded() {
+    try {
+      if (!closed && ownStorage != null) {
+        checkNotExcluded(ownStorage);
+      }
+    } catch (IOException | StoreException e) {
+      onFailed(e);
+    }
+  }
+
+  /** Stores a new exclusion, so that it also holds while no node that knows better runs. */
+  private void checkNotExcluded(StorageMembership membership) throws IOException {
+    String found = exclusion.get();
+    if (found != null) {
+      membership.exclude(found);
+    }
+    Optional<String> reason = membership.exclusion();
+    if (reason.isPresent()) {
+      throw new StoreException(
+          "%s %s %s. If no majority of the nodes can start, see \"mailraft node recover\""
+              .formatted(
+                  settings.directory(),
+                  reason.get(),
+                  StorageRegistration.repairAdvice(
+                      settings.node(), members.addresses().keySet(), "")));
+    }
+  }
+
+  /** Returns the marks of this storage, which the nodes exchange with their health reports. */
+  public StorageHistory history() {
+    return history;
   }
 
   /**
@@ -886,9 +969,15 @@ public final class RaftHost implements AutoCloseable {
     return RaftPortFilter.clientTls(certificates);
   }
 
-  /** Returns the address on which this host listens for other nodes. */
+  /** Returns the address at which the other nodes reach this host. */
   public HostPort address() {
     return settings.address();
+  }
+
+  /** See {@link PeerConnections#usesAddress}. */
+  public boolean usesAddress(String node, HostPort address) {
+    OpenStorage opened = storage;
+    return opened != null && opened.channels().usesAddress(node, address);
   }
 
   /** Accepts requests of new nodes from now on. */
@@ -1016,6 +1105,7 @@ public final class RaftHost implements AutoCloseable {
       registering.interrupt();
     }
     maintenance.close();
+    historyTask.stop();
     replicas.values().forEach(GroupReplica::prepareClose);
     RaftServer runningServer = server;
     if (runningServer != null && runningServer.getLifeCycleState() != LifeCycle.State.CLOSED) {
@@ -1030,5 +1120,10 @@ public final class RaftHost implements AutoCloseable {
     replicas.values().forEach(GroupReplica::close);
     memory.close();
     members.close();
+    try {
+      history.close();
+    } catch (IOException e) {
+      LOG.warn("cannot save the marks of the other nodes error=\"{}\"", e.toString());
+    }
   }
 }

@@ -58,6 +58,10 @@ final class RaftMaintenance implements AutoCloseable {
         });
     Duration silence = settings.electionTimeout().multipliedBy(SILENT_TIMEOUTS);
     schedule(
+        "raft-addresses",
+        Duration.ofSeconds(1),
+        () -> channels.followAddresses(silence.dividedBy(2)));
+    schedule(
         "raft-silent-connections",
         silence,
         () ->

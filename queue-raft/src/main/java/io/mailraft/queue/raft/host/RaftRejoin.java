@@ -7,6 +7,7 @@ import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.auth.RaftPortFilter;
 import io.mailraft.queue.raft.auth.SecretCredentials;
 import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.StorageHistory;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.raft.member.StorageReplacement;
@@ -57,7 +58,10 @@ public final class RaftRejoin {
       SecretCredentials.use(ClusterSecret.open(settings.secretFile()), members.addresses());
     }
     Optional<SslContext> tls = RaftPortFilter.clientTls(settings.tls().map(PeerCertificates::open));
-    return new StorageRegistration(settings, members, tls, membership).replacesAnother(timeout);
+    // A new storage has no marks.
+    StorageHistory history = new StorageHistory(settings.node(), settings.directory(), _ -> {});
+    return new StorageRegistration(settings, members, tls, membership, history)
+        .replacesAnother(timeout);
   }
 
   /**

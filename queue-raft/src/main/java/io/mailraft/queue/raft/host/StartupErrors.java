@@ -2,8 +2,10 @@ package io.mailraft.queue.raft.host;
 
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.queue.raft.RaftHostSettings;
+import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.store.StoreException;
 import java.io.IOException;
+import java.nio.file.Files;
 
 /** Error messages of a failed start. */
 final class StartupErrors {
@@ -12,8 +14,7 @@ final class StartupErrors {
   /** Returns an exception with node, address, directory and the most specific cause. */
   static IOException describe(RaftHostSettings settings, Exception e) {
     if (BindErrors.isBindError(e)) {
-      return BindErrors.describe(
-          settings.address(), "cluster.peers." + settings.node() + " on all nodes", e);
+      return BindErrors.describe(settings.listenAddress(), addressSetting(settings), e);
     }
     return new IOException(
         "cannot start node "
@@ -25,6 +26,15 @@ final class StartupErrors {
             + ": "
             + mostSpecificMessage(e),
         e);
+  }
+
+  private static String addressSetting(RaftHostSettings settings) {
+    if (settings.listen().isPresent()) {
+      return "cluster.listen";
+    }
+    return Files.exists(settings.directory().resolve(CurrentMembers.NAME))
+        ? "the address with \"mailraft node move " + settings.node() + "=HOST:PORT\""
+        : "cluster.peers." + settings.node() + " on all nodes";
   }
 
   private static String mostSpecificMessage(Exception e) {

@@ -1,15 +1,12 @@
 package io.mailraft.queue.raft.member;
 
-import com.google.protobuf.ByteString;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.CorruptStoreException;
-import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,7 +18,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,9 +32,13 @@ import org.slf4j.LoggerFactory;
  * <p>If a new cluster has more nodes than replicas of a shard, the file is written before the first
  * start. Its version is 0: the addresses come from the settings, and only the placement counts. So
  * a changed setting has no effect on existing replicas.
+ *
+ * <p>Nodes with new addresses must find each other before the control group can store anything. So
+ * the file {@value #MOVED} has the addresses that the operator or the moved nodes have named.
  */
 public final class CurrentMembers implements AutoCloseable {
   public static final String NAME = "nodes";
+  private static final String MOVED = "addresses";
 
   private static final Logger LOG = LoggerFactory.getLogger(CurrentMembers.class);
 
@@ -46,10 +46,15 @@ public final class CurrentMembers implements AutoCloseable {
   private final List<Consumer<MemberList>> listeners = new CopyOnWriteArrayList<>();
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("members").factory());
+  private volatile MemberList replicated;
+  private volatile MemberList moved = MemberList.NONE;
+
+  /** The replicated list with the addresses of the moved nodes. */
   private volatile MemberList list;
 
   private CurrentMembers(Path file, MemberList list) {
     this.file = file;
+    this.replicated = list;
     this.list = list;
   }
 
@@ -64,13 +69,17 @@ public final class CurrentMembers implements AutoCloseable {
   public static CurrentMembers open(Path directory, MemberList first) throws IOException {
     Path file = directory.resolve(NAME);
     Optional<MemberList> stored = read(file);
-    if (stored.isPresent()) {
-      return new CurrentMembers(
-          file, stored.get().version() > 0 ? stored.get() : first.with(stored.get().placement()));
-    }
     // Without the file, the cluster has started with a replica of each shard on each node.
-    return new CurrentMembers(
-        file, StorageMembership.hasGroups(directory) ? first.everywhere() : first);
+    MemberList initial = StorageMembership.hasGroups(directory) ? first.everywhere() : first;
+    CurrentMembers members =
+        new CurrentMembers(
+            file,
+            stored
+                .map(found -> found.version() > 0 ? found : first.with(found.placement()))
+                .orElse(initial));
+    members.moved = read(directory.resolve(MOVED)).orElse(MemberList.NONE);
+    members.list = members.withMoves(members.replicated);
+    return members;
   }
 
   /**
@@ -88,9 +97,12 @@ public final class CurrentMembers implements AutoCloseable {
 
   /** Copies the stored members to another directory, unless they are missing or damaged. */
   public static void copy(Path from, Path to) throws IOException {
-    MemberList stored = recover(from, MemberList.NONE).list();
-    if (isStored(stored)) {
-      write(to.resolve(NAME), stored);
+    CurrentMembers members = recover(from, MemberList.NONE);
+    if (isStored(members.replicated)) {
+      write(to.resolve(NAME), members.replicated);
+    }
+    if (isStored(members.moved)) {
+      write(to.resolve(MOVED), members.moved);
     }
   }
 
@@ -102,7 +114,7 @@ public final class CurrentMembers implements AutoCloseable {
    * Writes the placement of a new cluster to the file. Call this method before a group is opened.
    */
   public void saveFirst() throws IOException {
-    MemberList first = list;
+    MemberList first = replicated;
     if (first.version() == 0 && isStored(first) && !Files.exists(file)) {
       write(file, first);
     }
@@ -114,23 +126,7 @@ public final class CurrentMembers implements AutoCloseable {
   }
 
   private static Optional<MemberList> read(Path file) throws IOException {
-    if (!Files.exists(file)) {
-      return Optional.empty();
-    }
-    byte[] bytes = DurableFiles.read(file);
-    if (bytes.length > Integer.BYTES) {
-      ByteString value = ByteString.copyFrom(bytes, Integer.BYTES, bytes.length - Integer.BYTES);
-      if (ByteBuffer.wrap(bytes).getInt() == checksum(value)) {
-        return Optional.of(MemberList.parse(value));
-      }
-    }
-    throw new CorruptStoreException(file, "wrong checksum");
-  }
-
-  private static int checksum(ByteString value) {
-    CRC32C crc = new CRC32C();
-    crc.update(value.asReadOnlyByteBuffer());
-    return (int) crc.getValue();
+    return ChecksumFile.read(file).map(MemberList::parse);
   }
 
   /**
@@ -162,16 +158,63 @@ public final class CurrentMembers implements AutoCloseable {
     if (next.version() <= list.version()) {
       return;
     }
+    replicated = next;
+    publish(file, next);
+  }
+
+  private void publish(Path changedFile, MemberList content) {
+    MemberList next = withMoves(replicated);
     list = next;
     run(
         () -> {
           try {
-            write(file, next);
+            write(changedFile, content);
           } catch (IOException e) {
-            throw new UncheckedIOException("cannot write " + file, e);
+            throw new UncheckedIOException("cannot write " + changedFile, e);
           }
           listeners.forEach(listener -> listener.accept(next));
         });
+  }
+
+  /** Returns the newest known list, without the addresses that the control group lacks. */
+  public MemberList replicated() {
+    return replicated;
+  }
+
+  /** Returns a list with the addresses of the moved nodes. */
+  public MemberList withMoves(MemberList other) {
+    return other.withAddressesOf(moved);
+  }
+
+  /**
+   * Sets new addresses on a stopped node. On return they are on disk. The address of another node
+   * is used only until that node names its own, so a mistake does not spread.
+   *
+   * @param addresses addresses by the name of a member
+   */
+  public synchronized void move(String self, Map<String, HostPort> addresses) throws IOException {
+    for (Member member : list.present()) {
+      HostPort next = addresses.get(member.name());
+      if (next != null) {
+        moved =
+            moved.with(member.name().equals(self) ? member.with(next) : member.expectedAt(next));
+      }
+    }
+    write(file.resolveSibling(MOVED), moved);
+    list = withMoves(replicated);
+  }
+
+  /** Takes over the address that an authenticated node names as its own. Does not block. */
+  synchronized void onAnnounced(Member node) {
+    // Without any move, the settings of each node decide.
+    boolean hasMoved = node.moves() > 0 || moved.member(node.name()).isPresent();
+    if (hasMoved
+        && list.member(node.name())
+            .filter(known -> !known.withAddressOf(node).equals(known))
+            .isPresent()) {
+      moved = moved.with(node);
+      publish(file.resolveSibling(MOVED), moved);
+    }
   }
 
   /**
@@ -192,7 +235,7 @@ public final class CurrentMembers implements AutoCloseable {
       thread
           .submit(
               () -> {
-                write(file, list);
+                write(file, replicated);
                 return file;
               })
           .get();
@@ -214,11 +257,7 @@ public final class CurrentMembers implements AutoCloseable {
 
   /** Writes a list to the file. On return it is on disk. */
   public static void write(Path file, MemberList next) throws IOException {
-    ByteString value = next.stored().toByteString();
-    ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + value.size());
-    content.putInt(checksum(value));
-    value.copyTo(content);
-    DurableFiles.replace(file, content.flip());
+    ChecksumFile.write(file, next.stored().toByteString());
   }
 
   @Override

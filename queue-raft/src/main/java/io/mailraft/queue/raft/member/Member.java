@@ -106,6 +106,18 @@ public record Member(
     return new Member(name, next, moves + 1, rack, state, generation, replaces, keys);
   }
 
+  /** Returns the same member with an address that only the operator has named so far. */
+  Member expectedAt(HostPort next) {
+    return new Member(name, next, moves, rack, state, generation, replaces, keys);
+  }
+
+  /** Returns this member with the address of another state of it, unless that state is older. */
+  public Member withAddressOf(Member other) {
+    return other.generation == generation && other.moves >= moves
+        ? new Member(name, other.address, other.moves, rack, state, generation, replaces, keys)
+        : this;
+  }
+
   /** Returns the same member with other keys. */
   public Member withKeys(Set<String> next) {
     return new Member(name, address, moves, rack, state, generation, replaces, next);

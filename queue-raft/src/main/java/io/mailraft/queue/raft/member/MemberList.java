@@ -92,6 +92,13 @@ public record MemberList(
     return new MemberList(version, all, shards, addition, next, recoveries);
   }
 
+  /** Returns this list with the addresses of another one, unless they are older. */
+  MemberList withAddressesOf(MemberList other) {
+    Map<String, Member> next = new TreeMap<>(all);
+    next.replaceAll((name, member) -> other.member(name).map(member::withAddressOf).orElse(member));
+    return new MemberList(version, next, shards, addition, placement, recoveries);
+  }
+
   /**
    * Parses a stored list.
    *

@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -57,6 +58,7 @@ public final class StorageMembership {
   private final Set<String> groups = new TreeSet<>();
   private Storage storage;
   private State state = State.NEW;
+  private Optional<String> exclusion = Optional.empty();
 
   private StorageMembership(Path directory) {
     this.file = directory.resolve(NAME);
@@ -189,6 +191,21 @@ public final class StorageMembership {
     }
   }
 
+  /** Returns why this storage must never vote again; empty if it may. */
+  public synchronized Optional<String> exclusion() {
+    return exclusion;
+  }
+
+  /**
+   * Sets the {@link #exclusion}, one line of text. A rejoin or a recovery creates another storage.
+   */
+  public synchronized void exclude(String reason) throws IOException {
+    if (exclusion.isEmpty()) {
+      exclusion = Optional.of(reason);
+      write();
+    }
+  }
+
   /**
    * Checks that all groups that were opened before are configured, and that their votes exist.
    *
@@ -276,6 +293,7 @@ public final class StorageMembership {
     text.append(BASELINE).append('=').append(Baseline.NUMBER).append('\n');
     text.append("storage=").append(text(storage)).append('\n');
     text.append("state=").append(state).append('\n');
+    exclusion.ifPresent(reason -> text.append("excluded=").append(reason).append('\n'));
     groups.forEach(group -> text.append("group=").append(group).append('\n'));
     peers.forEach(
         (node, peerStorage) ->
@@ -313,6 +331,7 @@ public final class StorageMembership {
         switch (line.getKey()) {
           case "storage" -> storage = storage(value);
           case "state" -> state = State.valueOf(value);
+          case "excluded" -> exclusion = Optional.of(value);
           case "group" -> groups.add(value);
           case "node" -> {
             int blank = value.indexOf(' ', value.indexOf(' ') + 1);

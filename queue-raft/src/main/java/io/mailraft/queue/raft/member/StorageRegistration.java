@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.member;
 
 import io.mailraft.api.member.RegistrationRequest;
 import io.mailraft.api.member.RegistrationResponse;
+import io.mailraft.api.stored.StoredMember;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.StoreException;
@@ -22,6 +23,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,13 +49,20 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A cluster of three can therefore be formed only while all three nodes are up. Later starts
  * need no other node. They still contact all nodes that are up before they open their groups, so
- * that the directory of a replaced storage is rejected before it votes.
+ * that the directory of a replaced storage, or an old copy ({@link StorageHistory}), is rejected
+ * before it votes.
  */
 public final class StorageRegistration {
   private static final Logger LOG = LoggerFactory.getLogger(StorageRegistration.class);
 
-  /** Longest wait for an answer. A start is delayed by this time if another node is frozen. */
-  private static final long CALL_MILLIS_MAX = 2_000;
+  /** Longest wait for a connection, and for the answer to a call that is repeated. */
+  private static final int CALL_MILLIS_MAX = 2_000;
+
+  /**
+   * Longest wait for a connected node before the first vote. A frozen one delays the start by this
+   * time.
+   */
+  private static final int FIRST_CALL_MILLIS_MAX = 10_000;
 
   private static final long RETRY_MILLIS = 100;
   private static final long LOG_INTERVAL_ROUNDS = 100;
@@ -67,16 +76,19 @@ public final class StorageRegistration {
   private final CurrentMembers members;
   private final Optional<SslContext> tls;
   private final StorageMembership storageMembership;
+  private final StorageHistory history;
 
   public StorageRegistration(
       RaftHostSettings settings,
       CurrentMembers members,
       Optional<SslContext> tls,
-      StorageMembership storageMembership) {
+      StorageMembership storageMembership,
+      StorageHistory history) {
     this.settings = settings;
     this.members = members;
     this.tls = tls;
     this.storageMembership = storageMembership;
+    this.history = history;
   }
 
   /** Returns how many other nodes must register a storage before it becomes a member. */
@@ -86,13 +98,13 @@ public final class StorageRegistration {
 
   /**
    * Contacts each other node once, so that a storage that one of them rejects does not vote. Nodes
-   * that do not answer within {@link #CALL_MILLIS_MAX} are skipped.
+   * that do not answer within {@link #FIRST_CALL_MILLIS_MAX} are skipped.
    *
    * @throws StoreException if another node has registered another storage of this node
    * @throws RemovedNodeException if this node was removed from the cluster
    */
   public void announce() throws InterruptedException {
-    try (Peers peers = new Peers(false)) {
+    try (Peers peers = new Peers(false, FIRST_CALL_MILLIS_MAX)) {
       peers.callMissing();
     }
   }
@@ -106,7 +118,7 @@ public final class StorageRegistration {
    *     one
    */
   public boolean replacesAnother(Duration timeout) throws InterruptedException {
-    try (Peers peers = new Peers(false)) {
+    try (Peers peers = new Peers(false, CALL_MILLIS_MAX)) {
       long start = System.nanoTime();
       for (long round = 1; ; round++) {
         peers.call();
@@ -141,7 +153,7 @@ public final class StorageRegistration {
    */
   public Map<String, RegistrationResponse> introduce(boolean rejoin, boolean allNodes)
       throws InterruptedException {
-    try (Peers peers = new Peers(rejoin)) {
+    try (Peers peers = new Peers(rejoin, CALL_MILLIS_MAX)) {
       peers.callMissing();
       for (long round = 1; !isComplete(peers.answers.keySet(), allNodes); round++) {
         if (round % LOG_INTERVAL_ROUNDS == LOG_INTERVAL_ROUNDS / 4) {
@@ -195,6 +207,7 @@ public final class StorageRegistration {
   /** Connections to the other nodes, and their answers. */
   private final class Peers implements AutoCloseable {
     private final boolean rejoin;
+    private final int timeoutMillis;
     private final Map<String, HostPort> addresses = new TreeMap<>();
     private final Map<String, ManagedChannel> channels = new TreeMap<>();
     private final Map<String, RegistrationResponse> answers = new TreeMap<>();
@@ -205,7 +218,8 @@ public final class StorageRegistration {
     /** Nodes that have registered another storage of this node, as of the last calls. */
     private final Set<String> rejections = new TreeSet<>();
 
-    Peers(boolean rejoin) {
+    Peers(boolean rejoin, int timeoutMillis) {
+      this.timeoutMillis = timeoutMillis;
       this.rejoin = rejoin;
     }
 
@@ -256,8 +270,15 @@ public final class StorageRegistration {
               .setNode(settings.node())
               .setStorage(storageMembership.storage())
               .setRejoin(rejoin)
+              .setMarks(history.marks())
               .setNewStorage(storageMembership.state() == StorageMembership.State.NEW)
               .setReplicas(members.list().firstReplicas())
+              .setMember(
+                  members
+                      .list()
+                      .member(settings.node())
+                      .map(Member::stored)
+                      .orElseGet(StoredMember::getDefaultInstance))
               .build();
       Map<String, ListenableFuture<RegistrationResponse>> calls = new TreeMap<>();
       channels.forEach(
@@ -271,7 +292,7 @@ public final class StorageRegistration {
                       channel.newCall(
                           StorageRegistry.INTRODUCE,
                           CallOptions.DEFAULT.withDeadlineAfter(
-                              CALL_MILLIS_MAX, TimeUnit.MILLISECONDS)),
+                              timeoutMillis, TimeUnit.MILLISECONDS)),
                       introduction));
             }
           });
@@ -284,11 +305,16 @@ public final class StorageRegistration {
         throws InterruptedException {
       try {
         RegistrationResponse answer = call.get();
+        if (answer.hasMember() && !answer.getMember().getName().equals(node)) {
+          failures.put(node, "node " + answer.getMember().getName() + " has its address");
+          return;
+        }
         if (answer.hasMembers()) {
           members.update(MemberList.of(answer.getMembers()));
         }
         switch (answer.getVerdict()) {
           case KNOWN -> {
+            history.onAnswer(node, answer.getMarks());
             answers.put(node, answer);
             failures.remove(node);
           }
@@ -359,6 +385,7 @@ public final class StorageRegistration {
   private ManagedChannel open(HostPort address) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(address.host(), address.port())
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CALL_MILLIS_MAX)
             .maxInboundMessageSize(ANSWER_BYTES_MAX);
     return tls.map(context -> builder.sslContext(context).useTransportSecurity())
         .orElseGet(builder::usePlaintext)

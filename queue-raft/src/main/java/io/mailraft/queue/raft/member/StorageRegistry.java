@@ -35,6 +35,7 @@ public final class StorageRegistry {
   private final String cluster;
   private final CurrentMembers members;
   private final StorageMembership storageMembership;
+  private final StorageHistory history;
   private final Supplier<Optional<Map<String, Long>>> terms;
 
   /**
@@ -45,11 +46,13 @@ public final class StorageRegistry {
       String cluster,
       CurrentMembers members,
       StorageMembership storageMembership,
+      StorageHistory history,
       Supplier<Optional<Map<String, Long>>> terms) {
     this.self = self;
     this.cluster = cluster;
     this.members = members;
     this.storageMembership = storageMembership;
+    this.history = history;
     this.terms = terms;
   }
 
@@ -61,7 +64,7 @@ public final class StorageRegistry {
 
   private void introduce(
       RegistrationRequest request, StreamObserver<RegistrationResponse> response) {
-    MemberList known = members.list();
+    MemberList known = members.replicated();
     Optional<Member> node = known.member(request.getNode());
     if (!request.getCluster().equals(cluster) || node.isEmpty()) {
       response.onError(
@@ -92,7 +95,13 @@ public final class StorageRegistry {
       if (known.version() > 0) {
         reply.setMembers(known.stored());
       }
-      response.onNext(reply.build());
+      if (reply.getVerdict() == Verdict.KNOWN
+          && history.onRequest(request.getNode(), request.getMarks())
+          && request.getMember().getName().equals(request.getNode())) {
+        members.onAnnounced(Member.of(request.getMember()));
+      }
+      members.list().member(self).map(Member::stored).ifPresent(reply::setMember);
+      response.onNext(reply.setMarks(history.marks()).build());
       response.onCompleted();
     } catch (IOException e) {
       LOG.error("cannot register a storage node={}", request.getNode(), e);

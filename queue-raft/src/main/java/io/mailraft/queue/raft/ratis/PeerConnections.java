@@ -10,7 +10,6 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -43,6 +42,9 @@ public final class PeerConnections {
   /** Address that Ratis uses for each node. */
   private final Map<String, HostPort> addresses = new ConcurrentHashMap<>();
 
+  /** Nodes whose new address is being tested. */
+  private final Set<String> tested = ConcurrentHashMap.newKeySet();
+
   public PeerConnections(RaftServer server, CurrentMembers members) {
     this.rpc = (GrpcServicesImpl) server.getServerRpc();
     this.self = server.getId();
@@ -70,25 +72,40 @@ public final class PeerConnections {
   }
 
   /**
-   * Uses the new address of a member for later connections, if the member has moved. A member moves
-   * only when it is restarted, so its silence can have another cause. A joining node never had the
-   * old address.
+   * Connects to the new address of each member that has moved. A running node moves only when it is
+   * restarted, so the address is tested first. A joining node never had the old address. Does not
+   * block.
+   *
+   * @param timeout limit of a test
    */
-  private void changeAddress(RaftPeerId node, Duration timeout) {
-    Optional<Member> moved =
-        members
-            .list()
-            .member(node.toString())
-            .filter(member -> !member.address().equals(addresses.get(member.name())))
-            .filter(
-                member ->
-                    member.state() == Member.State.JOINING
-                        || isListening(member.address(), timeout));
-    if (moved.isPresent()) {
-      rpc.setAddress(peers(List.of(moved.get())).getFirst());
-      addresses.put(node.toString(), moved.get().address());
-      LOG.info("address of a node changed node={} address={}", node, moved.get().address());
+  public void followAddresses(Duration timeout) {
+    addAddresses();
+    for (Member member : members.list().present()) {
+      if (!usesAddress(member.name(), member.address()) && tested.add(member.name())) {
+        Thread.startVirtualThread(
+            () -> {
+              try {
+                changeAddress(member, timeout);
+              } finally {
+                tested.remove(member.name());
+              }
+            });
+      }
     }
+  }
+
+  private void changeAddress(Member member, Duration timeout) {
+    if (member.state() == Member.State.JOINING || isListening(member.address(), timeout)) {
+      rpc.setAddress(peers(List.of(member)).getFirst());
+      addresses.put(member.name(), member.address());
+      LOG.info("address of a node changed node={} address={}", member.name(), member.address());
+      reconnect(member.name());
+    }
+  }
+
+  /** Returns whether new connections to a node go to this address. */
+  public boolean usesAddress(String node, HostPort address) {
+    return address.equals(addresses.get(node));
   }
 
   private static boolean isListening(HostPort address, Duration timeout) {
@@ -156,22 +173,10 @@ public final class PeerConnections {
           .filter(follower -> follower.getLastRpcElapsedTimeMs() < silence.toMillis())
           .forEach(follower -> silent.remove(RaftPeerId.valueOf(follower.getId().getId())));
     }
-    // A leader gives up a new follower before it counts as silent, and then tries again.
-    for (Member member : members.list().present()) {
-      if (member.state() == Member.State.JOINING
-          && !member.address().equals(addresses.getOrDefault(member.name(), member.address()))) {
-        silent.add(RaftPeerId.valueOf(member.name()));
-      }
-    }
     for (RaftPeerId node : silent) {
       LOG.debug(
           "no message from a node, opening a new connection node={} silence={}", node, silence);
-      // The test of a new address can take seconds.
-      Thread.startVirtualThread(
-          () -> {
-            changeAddress(node, silence.dividedBy(2));
-            rpc.getProxies().resetProxy(node);
-          });
+      reconnect(node.toString());
     }
   }
 }

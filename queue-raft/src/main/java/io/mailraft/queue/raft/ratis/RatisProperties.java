@@ -134,8 +134,8 @@ public final class RatisProperties {
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(properties, false);
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, time(RETRY_CACHE_EXPIRY));
     RaftConfigKeys.Rpc.setType(properties, new RaftTransport());
-    GrpcConfigKeys.Server.setHost(properties, settings.address().host());
-    GrpcConfigKeys.Server.setPort(properties, settings.address().port());
+    GrpcConfigKeys.Server.setHost(properties, settings.listenAddress().host());
+    GrpcConfigKeys.Server.setPort(properties, settings.listenAddress().port());
     GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf(GRPC_MESSAGE_BYTES_MAX));
     GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(4 << 20));
     GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, OUTSTANDING_APPENDS_MAX);

@@ -384,6 +384,7 @@ final class ScheduledCluster implements AutoCloseable {
           new RaftHostSettings(
               id,
               members.addresses(),
+              Optional.empty(),
               name,
               Files.createDirectories(directory.resolve(id)),
               electionTimeout,

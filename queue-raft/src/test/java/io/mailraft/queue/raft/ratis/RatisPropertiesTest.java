@@ -81,6 +81,7 @@ class RatisPropertiesTest {
                 new RaftHostSettings(
                     "n9",
                     Map.of("n1", new HostPort("127.0.0.1", 7100)),
+                    Optional.empty(),
                     "c",
                     Path.of("x"),
                     Duration.ofSeconds(1),
@@ -97,6 +98,7 @@ class RatisPropertiesTest {
     return new RaftHostSettings(
         "n1",
         Map.of("n1", HostPort.parse(address)),
+        Optional.empty(),
         "c",
         Path.of("x"),
         Duration.ofMillis(700),

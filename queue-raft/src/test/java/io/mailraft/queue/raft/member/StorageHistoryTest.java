@@ -1,0 +1,92 @@
+package io.mailraft.queue.raft.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Marks of a node n1, which n2 watches. */
+class StorageHistoryTest {
+  @TempDir Path directory;
+  private final List<String> outdated = new ArrayList<>();
+
+  private StorageHistory start(String node, String disk, long storage) throws IOException {
+    StorageHistory history =
+        new StorageHistory(
+            node, Files.createDirectories(directory.resolve(disk)), _ -> outdated.add(disk));
+    history.open(storage);
+    return history;
+  }
+
+  private void copy() throws IOException {
+    Files.copy(
+        directory.resolve("original/marks"),
+        Files.createDirectory(directory.resolve("copy")).resolve("marks"));
+  }
+
+  private static void meet(StorageHistory one, StorageHistory watcher) {
+    watcher.onAnswer("n1", one.marks());
+    one.onAnswer("n2", watcher.marks());
+  }
+
+  private static void run(StorageHistory history, int marks) throws IOException {
+    for (int i = 0; i < marks * StorageHistory.REVIEWS_PER_MARK; i++) {
+      history.review();
+    }
+  }
+
+  @Test
+  void i1_an_old_copy_is_detected_although_it_has_run_alone_for_longer() throws IOException {
+    StorageHistory watcher = start("n2", "watcher", 2);
+    StorageHistory original = start("n1", "original", 1);
+    meet(original, watcher);
+    run(original, 1);
+    copy();
+    run(original, 1);
+    meet(original, watcher);
+    run(watcher, 1);
+    StorageHistory old = start("n1", "copy", 1);
+    run(old, 5);
+
+    StorageHistory restarted = start("n2", "watcher", 2);
+    assertThat(restarted.onRequest("n1", old.marks())).isFalse();
+    meet(old, restarted);
+    meet(original, restarted);
+
+    assertThat(outdated).containsExactly("copy");
+  }
+
+  @Test
+  void i1_a_fresh_clone_stops_and_its_original_continues() throws IOException {
+    StorageHistory watcher = start("n2", "watcher", 2);
+    StorageHistory original = start("n1", "original", 1);
+    meet(original, watcher);
+    copy();
+    StorageHistory clone = start("n1", "copy", 1);
+
+    assertThat(watcher.onRequest("n1", clone.marks())).isTrue();
+    run(original, 1);
+    meet(original, watcher);
+    clone.onAnswer("n2", watcher.marks());
+
+    assertThat(outdated).containsExactly("copy");
+  }
+
+  @Test
+  void restarts_and_a_new_storage_are_no_copies() throws IOException {
+    StorageHistory watcher = start("n2", "watcher", 2);
+    meet(start("n1", "original", 1), watcher);
+
+    for (int i = 0; i < StorageHistory.PROCESSES_MAX + 2; i++) {
+      start("n1", "original", 1).onAnswer("n2", watcher.marks());
+    }
+    meet(start("n1", "rejoined", 3), watcher);
+
+    assertThat(outdated).isEmpty();
+  }
+}
