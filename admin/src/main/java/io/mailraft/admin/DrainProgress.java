@@ -9,6 +9,7 @@ import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.raft.member.Member;
 import java.util.List;
@@ -98,6 +99,9 @@ final class DrainProgress {
           queue.health().reports().faults(node).stream().map(Fault::getCause).toList();
       return Optional.of(
           causes.isEmpty() ? " is not live" : " is sick: " + String.join(", ", causes));
+    }
+    if (queue.health().reports().has(node, FaultCause.RECORD_FAILED)) {
+      return Optional.of(" has a stopped replica");
     }
     if (draining.contains(node)) {
       return Optional.of(" drains too");

@@ -17,6 +17,7 @@ import io.mailraft.api.admin.Member;
 import io.mailraft.api.admin.MemberState;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.PlanShardRecoveryRequest;
+import io.mailraft.api.admin.RecordSkipPlan;
 import io.mailraft.api.admin.RecoverShardRequest;
 import io.mailraft.api.admin.RemoveMemberRequest;
 import io.mailraft.api.admin.RemoveMemberResponse;
@@ -24,6 +25,7 @@ import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
 import io.mailraft.api.admin.SetReplicasResponse;
 import io.mailraft.api.admin.ShardRecoveryPlan;
+import io.mailraft.api.admin.SkipRecordRequest;
 import io.mailraft.api.admin.UndrainNodeRequest;
 import io.mailraft.api.admin.UndrainNodeResponse;
 import io.mailraft.config.value.Durations;
@@ -203,6 +205,30 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
         plan.getShard(),
         request.getGiveUp() ? "none" : plan.getSource(),
         String.join(",", plan.getMissingList()),
+        request.getAuthor(),
+        request.getReason());
+    return plan;
+  }
+
+  @Override
+  public void planRecordSkip(
+      PlanShardRecoveryRequest request, StreamObserver<RecordSkipPlan> observer) {
+    respond(observer, () -> shardRecovery.planSkip(request.getShard()));
+  }
+
+  @Override
+  public void skipRecord(SkipRecordRequest request, StreamObserver<RecordSkipPlan> observer) {
+    respond(observer, () -> skipRecord(request));
+  }
+
+  private RecordSkipPlan skipRecord(SkipRecordRequest request) throws QueueException {
+    RequestTexts.check(request.getAuthor(), request.getReason());
+    RecordSkipPlan plan = shardRecovery.skip(request.getShard(), request.getRecord());
+    LOG.warn(
+        "record is skipped group={} record=\"{}\" lost=\"{}\" author=\"{}\" reason=\"{}\"",
+        plan.getShard(),
+        plan.getRecord(),
+        plan.getLoss(),
         request.getAuthor(),
         request.getReason());
     return plan;

@@ -74,7 +74,8 @@ final class RecoverCommand extends LocalCommand {
       throw new IOException(
           e.damage() + "; check the disk, and use another remaining node or a backup", e);
     } catch (ApplyException e) {
-      throw new IOException(e.getMessage(), e);
+      throw new IOException(
+          e.getMessage() + "; \"mailraft backup --data-dir\" saves the mail for a new cluster", e);
     } finally {
       logs.close();
     }

@@ -29,6 +29,7 @@ import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
+import io.mailraft.api.admin.SkipRecordRequest;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.admin.SuspendRequest;
@@ -111,6 +112,8 @@ record AuditedChange(String action, String target, String settings, String reaso
                   ? change("give up shard", shard.getShard(), shard)
                   : change(
                       "recover shard", shard.getShard() + " from " + shard.getSource(), shard));
+      case SkipRecordRequest skip ->
+          Optional.of(change(words(call.method()), skip.getShard() + " " + skip.getRecord(), skip));
       case SetReplicasRequest set ->
           Optional.of(change(words(call.method()), String.valueOf(set.getReplicas()), set));
       case AddSuppressionsRequest added ->

@@ -24,6 +24,7 @@ import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.selection.QueueTally.By;
@@ -160,8 +161,16 @@ final class ProblemFinder {
         groups.stream().filter(group -> group.leader().isEmpty()).map(GroupState::name).toList();
     List<String> unreachable = queue.health().unreachableNodes();
     if (groups.getFirst().leader().isPresent() && leaderless.size() < groups.size() - 1) {
-      queue.health().shardsOut().forEach(shard -> problems.add(shardOut(shard, unreachable)));
-    } else if (!leaderless.isEmpty()) {
+      queue
+          .health()
+          .shardsOut()
+          .forEach(
+              shard ->
+                  problems.add(
+                      stoppedShard(shard, WARNING).orElseGet(() -> shardOut(shard, unreachable))));
+    } else if (leaderless.stream().allMatch(group -> stoppedShard(group, CRITICAL).isPresent())) {
+      leaderless.forEach(shard -> stoppedShard(shard, CRITICAL).ifPresent(problems::add));
+    } else {
       problems.add(
           problem(
                   CRITICAL,
@@ -192,6 +201,22 @@ final class ProblemFinder {
                 + shard
                 + "\"")
         .build();
+  }
+
+  private Optional<Problem> stoppedShard(String shard, String severity) {
+    return queue.health().reports().failedRecords(shard).values().stream()
+        .findFirst()
+        .map(
+            record ->
+                problem(
+                        severity,
+                        "shard-out",
+                        "Mail waits because of an internal error",
+                        FailedRecordException.describe(record),
+                        "\"mailraft shards --skip-record "
+                            + shard
+                            + "\" shows the error, and what a skip would lose")
+                    .build());
   }
 
   private static boolean isMajority(Problem problem) {

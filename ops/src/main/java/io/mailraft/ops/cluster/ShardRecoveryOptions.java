@@ -4,8 +4,10 @@ import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.PlanShardRecoveryRequest;
+import io.mailraft.api.admin.RecordSkipPlan;
 import io.mailraft.api.admin.RecoverShardRequest;
 import io.mailraft.api.admin.ShardRecoveryPlan;
+import io.mailraft.api.admin.SkipRecordRequest;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
@@ -17,6 +19,8 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** Options of {@code mailraft shards} that recover a shard, and their dialog. */
@@ -39,28 +43,37 @@ final class ShardRecoveryOptions {
   private String givenUp = "";
 
   @Option(
+      names = "--skip-record",
+      paramLabel = "SHARD",
+      description =
+          "Continues a shard without the record that its replicas cannot apply. Shows what is lost, and asks for a confirmation.")
+  private String stopped = "";
+
+  @Option(
       names = "--reason",
       paramLabel = "TEXT",
       description =
-          "Reason of --recover or --give-up for the audit log, at most 700 characters. Without it, they only show what they would do.")
+          "Reason of --recover, --give-up or --skip-record for the audit log, at most 700 characters. Without it, they only show what they would do.")
   private String reason = "";
 
   @Option(
       names = {"-y", "--yes"},
-      description =
-          "Recovers or gives up the shard without a question. Required without a terminal.")
+      description = "Continues the shard without a question. Required without a terminal.")
   private boolean yes;
 
   boolean isRequested() {
-    return !recovered.isEmpty() || !givenUp.isEmpty();
+    return !recovered.isEmpty() || !givenUp.isEmpty() || !stopped.isEmpty();
   }
 
   boolean isAmbiguous() {
-    return !recovered.isEmpty() && !givenUp.isEmpty();
+    return Stream.of(recovered, givenUp, stopped).filter(shard -> !shard.isEmpty()).count() > 1;
   }
 
   /** Shows the plan, carries it out after a confirmation, and returns the exit status. */
   int run(AdminCommand command, Duration waitMax) throws AdminException, InterruptedException {
+    if (!stopped.isEmpty()) {
+      return skip(command, waitMax);
+    }
     boolean givesUp = !givenUp.isEmpty();
     String shard = givesUp ? givenUp : recovered;
     ShardRecoveryPlan plan =
@@ -77,15 +90,9 @@ final class ShardRecoveryOptions {
               : "start a node with a replica, or run: mailraft shards --give-up " + shard,
           ExitStatus.FAILED);
     }
-    if (reason.isEmpty()) {
-      return unchanged(command, "to continue, add --reason TEXT", ExitStatus.USAGE);
-    }
-    Terminal terminal = Terminal.open(command.err());
-    if (!yes && !terminal.exists()) {
-      return unchanged(command, "to continue without a question, add --yes", ExitStatus.USAGE);
-    }
-    if (!yes && !terminal.confirms((givesUp ? "Give up " : "Recover ") + shard + "?")) {
-      return unchanged(command, "not confirmed", ExitStatus.FAILED);
+    int refusal = confirm(command, (givesUp ? "Give up " : "Recover ") + shard + "?");
+    if (refusal != 0) {
+      return refusal;
     }
     ShardRecoveryPlan done =
         command.rpc(
@@ -97,7 +104,77 @@ final class ShardRecoveryOptions {
                 .setAuthor(CurrentUser.name())
                 .setReason(reason)
                 .build());
-    return waitMax.isZero() ? 0 : await(command, done, waitMax);
+    return await(
+        command,
+        waitMax,
+        group ->
+            group.getName().equals(shard)
+                && group.getReplicasList().containsAll(done.getReplicasList()),
+        shard + " works again. Remove each lost node with: mailraft node remove NAME",
+        "the recovery continues; see \"mailraft shards\", and the log of node "
+            + done.getReplicas(0)
+            + ". Replicas are copied only while all shards have a leader");
+  }
+
+  /** Returns 0 if the operator has confirmed the plan, or else the exit status. */
+  private int confirm(AdminCommand command, String question) {
+    if (reason.isEmpty()) {
+      return unchanged(command, "to continue, add --reason TEXT", ExitStatus.USAGE);
+    }
+    Terminal terminal = Terminal.open(command.err());
+    if (!yes && !terminal.exists()) {
+      return unchanged(command, "to continue without a question, add --yes", ExitStatus.USAGE);
+    }
+    return yes || terminal.confirms(question)
+        ? 0
+        : unchanged(command, "not confirmed", ExitStatus.FAILED);
+  }
+
+  private int skip(AdminCommand command, Duration waitMax)
+      throws AdminException, InterruptedException {
+    RecordSkipPlan plan =
+        command.rpc(
+            NodesGrpc.getPlanRecordSkipMethod(),
+            PlanShardRecoveryRequest.newBuilder().setShard(stopped).build());
+    command.output(
+        plan,
+        out ->
+            Stream.of(
+                    stopped
+                        + " has stopped on "
+                        + String.join(", ", plan.getNodesList())
+                        + " at "
+                        + plan.getRecord(),
+                    "Kind: " + plan.getKind(),
+                    "Error: " + plan.getError(),
+                    "LOST if it is skipped: " + plan.getLoss())
+                .map(ConsoleText::printable)
+                .forEach(out::println));
+    command.out().flush();
+    int refusal = confirm(command, "Skip this record?");
+    if (refusal != 0) {
+      return refusal;
+    }
+    var _ =
+        command.rpc(
+            NodesGrpc.getSkipRecordMethod(),
+            SkipRecordRequest.newBuilder()
+                .setShard(stopped)
+                .setRecord(plan.getRecord())
+                .setAuthor(CurrentUser.name())
+                .setReason(reason)
+                .build());
+    return await(
+        command,
+        waitMax,
+        group ->
+            group.getName().equals(stopped)
+                && group.getAppliedIndex() > plan.getIndex()
+                && group.getAppliedIndex() >= group.getCommitIndex(),
+        stopped + " works again.",
+        "the record is skipped, but "
+            + stopped
+            + " does not work yet; if another record has stopped it, repeat the command");
   }
 
   private static int unchanged(AdminCommand command, String advice, int status) {
@@ -137,39 +214,35 @@ final class ShardRecoveryOptions {
     out.println("Make sure that the missing nodes are stopped, and not only disconnected.");
   }
 
-  /** Waits until the shard has a leader and its new replicas. */
-  private static int await(AdminCommand command, ShardRecoveryPlan plan, Duration waitMax)
+  /**
+   * Waits until a group has a leader and matches, prints the result, and returns the exit status.
+   */
+  private static int await(
+      AdminCommand command,
+      Duration waitMax,
+      Predicate<GroupStatus> isComplete,
+      String success,
+      String timeout)
       throws AdminException, InterruptedException {
+    if (waitMax.isZero()) {
+      return 0;
+    }
     long end = System.nanoTime() + waitMax.toNanos();
     while (command
         .rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
         .getGroupsList()
         .stream()
-        .noneMatch(group -> isComplete(group, plan))) {
+        .filter(group -> !group.getLeader().isEmpty())
+        .noneMatch(isComplete)) {
       if (System.nanoTime() - end >= 0) {
-        command
-            .err()
-            .println(
-                "the recovery continues; see \"mailraft shards\", and the log of node "
-                    + plan.getReplicas(0)
-                    + ". Replicas are copied only while all shards have a leader");
+        command.err().println(timeout);
         return ExitStatus.FAILED;
       }
       TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS); // The API has no notification for this.
     }
     if (!command.json()) {
-      command
-          .out()
-          .println(
-              plan.getShard()
-                  + " works again. Remove each lost node with: mailraft node remove NAME");
+      command.out().println(success);
     }
     return 0;
-  }
-
-  private static boolean isComplete(GroupStatus group, ShardRecoveryPlan plan) {
-    return group.getName().equals(plan.getShard())
-        && !group.getLeader().isEmpty()
-        && group.getReplicasList().containsAll(plan.getReplicasList());
   }
 }

@@ -66,7 +66,8 @@ public final class ShardsCommand extends AdminCommand implements Callable<Intege
     boolean isCopying = commandLine().getParseResult().hasMatchedOption("--replicas");
     if (recovery.isRequested()) {
       if (isGrowing || isCopying || recovery.isAmbiguous()) {
-        throw invalid("--recover, --give-up, --increase-to and --replicas need a command each");
+        throw invalid(
+            "--recover, --give-up, --skip-record, --increase-to and --replicas need a command each");
       }
       return recovery.run(this, waitMax);
     }

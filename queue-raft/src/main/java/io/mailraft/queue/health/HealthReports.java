@@ -1,5 +1,6 @@
 package io.mailraft.queue.health;
 
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.link.HealthReport;
 import java.time.Duration;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -125,6 +127,19 @@ public final class HealthReports {
     Map<String, HealthReport> recent = new HashMap<>();
     reports.keySet().forEach(node -> of(node).ifPresent(report -> recent.put(node, report)));
     return recent;
+  }
+
+  /** Returns the records that have stopped replicas of a shard, sorted by node. */
+  public Map<String, FailedRecord> failedRecords(String group) {
+    Map<String, FailedRecord> failed = new TreeMap<>();
+    all()
+        .forEach(
+            (node, report) -> {
+              if (report.containsFailedRecords(group)) {
+                failed.put(node, report.getFailedRecordsOrThrow(group));
+              }
+            });
+    return failed;
   }
 
   /** Returns the same as {@link #of}, with the time of the report. */

@@ -4,7 +4,7 @@ package io.mailraft.queue.raft;
  * Thrown for an entry that this version cannot apply. The replica stops before the entry, takes no
  * snapshot and keeps its files.
  */
-public final class ApplyException extends RuntimeException {
+public class ApplyException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   public ApplyException(String message) {

@@ -18,6 +18,14 @@ public interface ReplicatedState {
   List<Table> tables();
 
   /**
+   * Returns whether the node can work without this group, and operators can skip its records.
+   * {@link #load} must then also discard the effects of a failed {@link #apply}.
+   */
+  default boolean canSkipRecords() {
+    return false;
+  }
+
+  /**
    * Discards the state in memory and loads it from the store: at the start and after the
    * installation of a snapshot. An implementation reads large tables on another thread, from a
    * frozen state. Closing the store also closes the frozen state.

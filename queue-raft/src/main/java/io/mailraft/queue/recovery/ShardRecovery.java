@@ -2,11 +2,14 @@ package io.mailraft.queue.recovery;
 
 import static io.mailraft.queue.replica.MemberStore.refusal;
 
+import io.mailraft.api.admin.RecordSkipPlan;
 import io.mailraft.api.admin.ShardRecoveryPlan;
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.link.ReplicaStatus;
 import io.mailraft.api.link.ReplicaStatusRequest;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.host.RaftRecovery;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
@@ -36,7 +39,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The decision is one change of the list of members: it names a new Raft group ({@link
  * RecoveredShard}), its first replica, and the nodes that copy it. Each node follows the list, now
- * or when it returns. No node leaves the cluster, and no other group changes.
+ * or when it returns. No node leaves the cluster, and no other group changes. The skip of a record
+ * that has stopped the replicas is such a change, too.
  */
 public final class ShardRecovery {
 
@@ -106,14 +110,27 @@ public final class ShardRecovery {
     return plan.build();
   }
 
-  /** Returns the number of a shard that is out, in a cluster with a majority. */
-  private int checkOut(String group) throws QueueException {
+  private int number(String group) throws QueueException {
     List<String> groups = ShardFactory.groups(replicas.shards().size());
     int shard = groups.indexOf(group);
     if (shard < 0) {
       throw new QueueException(
           QueueException.Reason.UNKNOWN,
           "unknown shard " + group + "; the shards are " + String.join(", ", groups));
+    }
+    return shard;
+  }
+
+  /** Returns the number of a shard that is out, in a cluster with a majority. */
+  private int checkOut(String group) throws QueueException {
+    int shard = number(group);
+    if (!replicas.reports().failedRecords(group).isEmpty()) {
+      throw refusal(
+          "a record has stopped replicas of "
+              + group
+              + "; run \"mailraft shards --skip-record "
+              + group
+              + "\"");
     }
     if (replicas.groups().getFirst().leader().isEmpty()) {
       throw refusal(
@@ -245,5 +262,84 @@ public final class ShardRecovery {
                   group, new RecoveredShard(firstIndex, first, storage, source.isEmpty()), copying);
             });
     return plan;
+  }
+
+  /**
+   * Returns the record that has stopped a shard. Changes nothing.
+   *
+   * @throws QueueException if there is none, or a skip is not the remedy
+   */
+  public RecordSkipPlan planSkip(String group) throws QueueException {
+    return skipPlan(failedRecord(group));
+  }
+
+  /**
+   * Makes all replicas skip a record. Returns when the decision is committed.
+   *
+   * @param record record of the plan that the operator has confirmed
+   * @throws QueueException as for {@link #planSkip}, if the plan has another record by now, or if
+   *     the result is unknown after the timeout
+   */
+  public RecordSkipPlan skip(String group, String record) throws QueueException {
+    FailedRecord failed = failedRecord(group);
+    RecordSkipPlan plan = skipPlan(failed);
+    if (!plan.getRecord().equals(record)) {
+      throw refusal(group + " has stopped at " + plan.getRecord() + "; repeat the command");
+    }
+    var _ =
+        members.changeList(
+            list ->
+                list.skipped().contains(failed.getPlace())
+                    ? list
+                    : list.withSkipped(failed.getPlace()));
+    return plan;
+  }
+
+  private RecordSkipPlan skipPlan(FailedRecord failed) {
+    String group = failed.getPlace().getGroup();
+    return RecordSkipPlan.newBuilder()
+        .setShard(group)
+        .setRecord(FailedRecordException.describe(failed.getPlace()))
+        .setIndex(failed.getPlace().getIndex())
+        .setKind(failed.getKind())
+        .setError(failed.getError())
+        .setLoss(failed.getLoss())
+        .addAllNodes(replicas.reports().failedRecords(group).keySet())
+        .build();
+  }
+
+  private FailedRecord failedRecord(String group) throws QueueException {
+    int shard = number(group);
+    MemberList list = replicas.members().list();
+    Map<String, FailedRecord> stopped = replicas.reports().failedRecords(group);
+    FailedRecord failed =
+        stopped.values().stream()
+            .filter(record -> !list.skipped().contains(record.getPlace()))
+            .max(Comparator.comparingLong(record -> record.getPlace().getIndex()))
+            .orElseThrow(() -> refusal("no record stops " + group + "; see \"mailraft status\""));
+    String failure =
+        "on "
+            + String.join(", ", stopped.keySet())
+            + ", "
+            + FailedRecordException.describe(failed)
+            + ": "
+            + failed.getError();
+    if (replicas.reports().all().values().stream()
+        .anyMatch(
+            report ->
+                report.getAppliedIndexesOrDefault(group, -1) >= failed.getPlace().getIndex())) {
+      throw refusal(
+          failure
+              + ". Another node has applied it, so it cannot be skipped. Restart the named nodes with the version of the others; if the error returns, run \"mailraft node rejoin\" there");
+    }
+    if (failed.getKind().isEmpty()) {
+      throw refusal(
+          failure
+              + ". No single record causes this. Restart the named nodes; if the error returns, save the mail with \"mailraft backup --data-dir\"");
+    }
+    if (2 * stopped.size() < list.replicas(group).size() && !replicas.availability().isOut(shard)) {
+      throw refusal(failure + ". The other replicas may still apply it; try again in ten seconds");
+    }
+    return failed;
   }
 }

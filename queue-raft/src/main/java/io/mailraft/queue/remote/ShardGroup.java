@@ -121,10 +121,15 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
     if (!isMember || replica.applied().index() < remote.applied().index()) {
       return false;
     }
+    resumeReplica();
+    return true;
+  }
+
+  /** Uses the replica of this node at once, as after a start. */
+  public void resumeReplica() {
     current = replica;
     remote.retire();
     leadership.changed();
-    return true;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.api.link.AnswerFrame;
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.link.HealthQuestion;
 import io.mailraft.api.link.HealthReport;
 import io.mailraft.api.link.NodeAnswer;
@@ -38,6 +39,7 @@ import io.mailraft.queue.peer.PeerService;
 import io.mailraft.queue.peer.ReplicaChecksums;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.DecisionBatcher;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.OlderNodeException;
 import io.mailraft.queue.raft.RaftGroupHandle;
@@ -80,6 +82,7 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -223,6 +226,12 @@ public final class NodeReplicas implements AutoCloseable {
     reports.addListener((_, report, _) -> progress.onReport(report));
     faults.watch(FaultCause.NO_COMMITS, () -> unexplained(progress.missingCommits()));
     faults.watch(FaultCause.REPLICA_BEHIND, () -> unexplained(progress.laggingReplicas()));
+    faults.watch(
+        FaultCause.RECORD_FAILED,
+        () ->
+            failedRecords()
+                .map(FailedRecordException::describe)
+                .reduce((one, other) -> one + "; " + other));
     ReplicaDifferences differences = new ReplicaDifferences();
     faults.watch(FaultCause.REPLICAS_DIFFER, () -> differences.check(self, reports.all()));
     updateClockMembers();
@@ -704,6 +713,8 @@ public final class NodeReplicas implements AutoCloseable {
     control.clock().time().ifPresent(report::setThrottleTime);
     clock.addTo(report);
     progress.addTo(report);
+    failedRecords()
+        .forEach(record -> report.putFailedRecords(record.getPlace().getGroup(), record));
     report.setHeapUsedBytes(Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
     report.setCacheBytes(host.cacheBytes()).setMarks(host.history().marks());
     for (int group = 0; group < groups.size(); group++) {
@@ -714,6 +725,10 @@ public final class NodeReplicas implements AutoCloseable {
       }
     }
     return report.build();
+  }
+
+  private Stream<FailedRecord> failedRecords() {
+    return shardReplicas.stream().flatMap(replica -> replica.failedRecord().stream());
   }
 
   private CompletableFuture<HealthReport> requestHealth(String node) {
@@ -732,7 +747,7 @@ public final class NodeReplicas implements AutoCloseable {
     return faults;
   }
 
-  HealthReports reports() {
+  public HealthReports reports() {
     return reports;
   }
 

@@ -1,21 +1,25 @@
 package io.mailraft.queue.replica;
 
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.store.CorruptStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Life cycle of this node's replica of one shard. It is opened, replaced and deleted as the list of
- * members requires. For one thread at a time.
+ * members requires. After a failed record, it stays closed until an operator skips this record. For
+ * one thread at a time.
  */
 final class ShardReplica {
   private static final Logger LOG = LoggerFactory.getLogger(ShardReplica.class);
@@ -28,6 +32,7 @@ final class ShardReplica {
   private final RaftHost host;
   private final CurrentMembers members;
   private final ShardFactory factory;
+  private volatile Optional<FailedRecord> failed = Optional.empty();
 
   ShardReplica(
       String self,
@@ -47,6 +52,11 @@ final class ShardReplica {
 
   ShardGroup group() {
     return group;
+  }
+
+  /** Returns the record for which the replica is closed. Any thread can call this method. */
+  Optional<FailedRecord> failedRecord() {
+    return failed;
   }
 
   /**
@@ -71,7 +81,12 @@ final class ShardReplica {
   /** Returns whether {@link #follow} has work. */
   boolean isDue() {
     MemberList list = members.list();
-    return group.isSuperseded() || isCopying(list) || isSurplus(list);
+    return group.isSuperseded()
+        || isCopying(list)
+        || isSurplus(list)
+        || host.failedRecord(name).isPresent()
+        || failed.isPresent()
+        || hasMissedSkip(list);
   }
 
   /**
@@ -86,16 +101,54 @@ final class ShardReplica {
       group.useRemote();
       replaceIfSuperseded();
     }
+    reviewFailure(list);
     if (isSurplus(list)) {
       leave(list);
     }
     return isCopying(list) && host.canOpen(name) && copy();
   }
 
+  private void reviewFailure(MemberList list) {
+    if (host.failedRecord(name).isPresent()) {
+      failed = host.failedRecord(name);
+      group.useRemote();
+      group.replace(host.closeReplica(ShardFactory.group(shard)));
+    }
+    if (failed.map(FailedRecord::getPlace).filter(list.skipped()::contains).isPresent()
+        && host.open(name)) {
+      LOG.warn("replica continues without a skipped record group={}", name);
+      failed = Optional.empty();
+      if (list.hasReplica(self, name)) {
+        group.resumeReplica();
+      }
+    }
+    if (hasMissedSkip(list)) {
+      host.group(name)
+          .stop(
+              new CorruptStoreException(
+                  "the replica of " + name,
+                  "it has applied a record that the other replicas have skipped"));
+    }
+  }
+
+  /** A node that was down during a skip can have a version that applies the record (I8). */
+  private boolean hasMissedSkip(MemberList list) {
+    long applied = host.group(name).applied().index();
+    return list.skipped().stream()
+            .filter(
+                record ->
+                    record.getGroup().equals(name)
+                        && record.getIndex() >= list.firstIndex(name)
+                        && record.getIndex() <= applied)
+            .count()
+        > shard.skippedRecords();
+  }
+
   private void replaceIfSuperseded() {
     if (group.isSuperseded()) {
       MemberList list = members.list();
       long firstIndex = list.firstIndex(name);
+      failed = Optional.empty();
       try (Shard scratch = factory.idle().create(shard.number())) {
         group.replace(
             host.replace(
@@ -110,6 +163,7 @@ final class ShardReplica {
 
   private boolean isCopying(MemberList list) {
     return group.isRemote()
+        && failed.isEmpty()
         && !list.isLeaving(self, name)
         && (list.replicas(name).contains(self) || list.hasReplica(self, name));
   }
@@ -129,7 +183,7 @@ final class ShardReplica {
   }
 
   private boolean isSurplus(MemberList list) {
-    return host.isOpen(name)
+    return (host.isOpen(name) || failed.isPresent())
         && list.version() > 0
         && (list.isLeaving(self, name) || list.isOutside(self, name));
   }
@@ -151,6 +205,7 @@ final class ShardReplica {
   }
 
   private void delete() {
+    failed = Optional.empty();
     group.useRemote();
     group.replace(host.delete(ShardFactory.group(shard)));
   }

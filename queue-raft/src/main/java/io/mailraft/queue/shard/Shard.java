@@ -342,6 +342,11 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     return MessageTable.hasRows(group().view());
   }
 
+  /** Returns the number of records that this replica has skipped. */
+  public int skippedRecords() {
+    return stateMachine.skippedRecords();
+  }
+
   /** Returns the number of deliveries that are held as poison; 0 if this node has no replica. */
   public int heldAsPoison() {
     return group().isRemote() ? 0 : IncidentTable.held(group().view());

@@ -23,6 +23,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.ReturnClaims;
+import io.mailraft.api.log.SkippedRecord;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
@@ -42,6 +43,7 @@ import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ExpiryClock;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
+import io.mailraft.queue.shard.row.SkippedRecords;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.Store;
@@ -86,6 +88,7 @@ final class ShardStateMachine implements ReplicatedState {
   private final TimelineTable timelines = new TimelineTable();
   private final CountJournal counts = new CountJournal();
   private final ExpiryClock expiryClock = new ExpiryClock();
+  private final SkippedRecords skipped = new SkippedRecords();
   private final DeliveryTable deliveries;
   private final MessageTable messages;
   private final IncidentTable incidents;
@@ -128,6 +131,15 @@ final class ShardStateMachine implements ReplicatedState {
   }
 
   @Override
+  public boolean canSkipRecords() {
+    return true;
+  }
+
+  int skippedRecords() {
+    return skipped.count();
+  }
+
+  @Override
   public void load(Store store) {
     lock.lock();
     try {
@@ -135,6 +147,7 @@ final class ShardStateMachine implements ReplicatedState {
       deliveries.load(store);
       timelines.load(store);
       expiryClock.load(store);
+      skipped.load(store);
       traffic.load(store.applied());
       fences.clear();
       store.scan(
@@ -165,6 +178,7 @@ final class ShardStateMachine implements ReplicatedState {
       for (Record record : entry.getRecordsList()) {
         results.add(apply(record, at, batch));
       }
+      entry.getSkippedList().forEach(record -> onSkipped(record, at, batch));
       counters.write(batch);
       timelines.write(batch);
       counts.write(batch);
@@ -298,7 +312,29 @@ final class ShardStateMachine implements ReplicatedState {
     return fences;
   }
 
+  /** Holds the message of a skipped record, because the leader would write that record again. */
+  private void onSkipped(SkippedRecord record, AppliedPosition at, Batch batch) {
+    skipped.add(record, batch);
+    if (record.getId().size() != MessageId.BYTES) {
+      return;
+    }
+    MessageId id = MessageId.of(record.getId());
+    int recipients = MessageTable.find(id, batch).map(StoredMessage::getRecipients).orElse(0);
+    for (int seq = 1; seq <= recipients; seq++) {
+      DeliveryId delivery = new DeliveryId(id, seq);
+      if (deliveries.claims().containsKey(delivery)) {
+        returnClaim(delivery, at, batch);
+      }
+      deliveries.hold(delivery, "a record of this message was skipped", at, batch);
+    }
+  }
+
   private ApplyResult apply(Record record, AppliedPosition at, Batch batch) {
+    if (skipped.concern(record.getStoreMessage().getId(), 0)
+        || skipped.concern(record.getStoreChunk().getId(), 0)) {
+      return new ApplyResult.Refused(
+          at.index(), Reason.BUSY, "an operator has skipped this message");
+    }
     return switch (record.getKindCase()) {
       case STORE_MESSAGE -> store(record.getStoreMessage(), at, batch);
       case STORE_CHUNK ->
@@ -525,6 +561,9 @@ final class ShardStateMachine implements ReplicatedState {
   private ApplyResult outcomes(Outcomes record, AppliedPosition at, Batch batch) {
     int accepted = 0;
     for (Outcome outcome : record.getOutcomesList()) {
+      if (skipped.concern(outcome.getId(), outcome.getClaim())) {
+        continue;
+      }
       DeliveryId delivery = new DeliveryId(MessageId.of(outcome.getId()), outcome.getSeq());
       if (outcome.hasIncident()) {
         accepted += incidents.add(delivery, outcome.getIncident(), at, batch) ? 1 : 0;

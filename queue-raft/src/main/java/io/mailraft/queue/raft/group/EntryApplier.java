@@ -1,12 +1,16 @@
 package io.mailraft.queue.raft.group;
 
+import com.google.common.base.Ascii;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.RaiseLevel;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.SkippedRecord;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.ReplicatedState;
@@ -14,17 +18,21 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.Store;
+import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.memory.HeapPermits;
 import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /** Writer of log entries to the database of a replica, with a state machine. For one thread. */
 public final class EntryApplier {
   /** Number of recipients from which an entry is large. Each needs up to 4 KiB for its rows. */
   private static final int LARGE_RECIPIENTS = 1_000;
+
+  private static final int ERROR_CHARS_MAX = 500;
 
   static final int LARGE_ENTRY_BYTES = 32 << 20;
 
@@ -33,6 +41,7 @@ public final class EntryApplier {
 
   private final GroupSpec spec;
   private final int supportedLevel;
+  private Supplier<List<SkippedRecord>> skipped = List::of;
   private long stampMillis;
   private FormatLevel format = FormatLevel.FIRST;
 
@@ -46,6 +55,13 @@ public final class EntryApplier {
   public EntryApplier(GroupSpec spec, int supportedLevel) {
     this.spec = spec;
     this.supportedLevel = supportedLevel;
+  }
+
+  /**
+   * Sets the source of the skipped records of all groups. Call this method before the first write.
+   */
+  public void skip(Supplier<List<SkippedRecord>> records) {
+    skipped = records;
   }
 
   /**
@@ -86,6 +102,11 @@ public final class EntryApplier {
    */
   public Written write(LogEntryProto logged, Store store) {
     Entry entry = parse(logged);
+    for (SkippedRecord record : skipped.get()) {
+      if (record.getIndex() == logged.getIndex() && record.getGroup().equals(spec.name())) {
+        entry = RecordSkips.without(entry, record);
+      }
+    }
     AppliedPosition at =
         new AppliedPosition(
             logged.getTerm(),
@@ -129,7 +150,20 @@ public final class EntryApplier {
   private List<ApplyResult> write(
       LogEntryProto logged, Entry entry, AppliedPosition at, Store store) {
     Batch batch = store.begin();
-    List<ApplyResult> results = spec.replicatedState().apply(entry, at, batch);
+    List<ApplyResult> results;
+    try {
+      results = spec.replicatedState().apply(entry, at, batch);
+    } catch (RuntimeException | StackOverflowError | AssertionError e) {
+      if (e instanceof StoreException || !spec.replicatedState().canSkipRecords()) {
+        throw e;
+      }
+      SkippedRecord place =
+          SkippedRecord.newBuilder().setGroup(spec.name()).setIndex(at.index()).build();
+      FailedRecord.Builder failed = RecordSkips.find(place, entry, part -> fails(part, at, store));
+      spec.replicatedState().load(store);
+      throw new FailedRecordException(
+          failed.setError(Ascii.truncate(e.toString(), ERROR_CHARS_MAX, "...")).build(), e);
+    }
     boolean written = false;
     try {
       if (results.size() != entry.getRecordsCount()) {
@@ -149,6 +183,21 @@ public final class EntryApplier {
         spec.replicatedState().abandoned();
       }
     }
+  }
+
+  /** Tries an entry on the stored state, and writes nothing. */
+  private boolean fails(Entry entry, AppliedPosition at, Store store) {
+    ReplicatedState state = spec.replicatedState();
+    state.load(store);
+    try {
+      var _ = state.apply(entry, at, store.begin());
+    } catch (StoreException e) {
+      throw e;
+    } catch (RuntimeException | StackOverflowError | AssertionError _) {
+      return true;
+    }
+    state.abandoned();
+    return false;
   }
 
   /**

@@ -548,7 +548,7 @@ public final class GroupReplica
 
   @Override
   public void closed() {
-    if (!closing) {
+    if (!closing && machine.failedRecord().isEmpty()) {
       proposer.end(notLeader());
       leadership.changed();
       onClosed.accept(this);

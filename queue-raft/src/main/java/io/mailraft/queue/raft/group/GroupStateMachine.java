@@ -1,7 +1,10 @@
 package io.mailraft.queue.raft.group;
 
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.SkippedRecord;
 import io.mailraft.queue.raft.AppliedIndex;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.ratis.LogVerifier;
 import io.mailraft.queue.raft.ratis.RatisProperties;
@@ -17,10 +20,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -146,6 +151,18 @@ public final class GroupStateMachine extends BaseStateMachine {
     return failureReason.get() != null;
   }
 
+  /** Returns the record that has stopped this replica; empty if none has. */
+  public Optional<FailedRecord> failedRecord() {
+    return failureReason.get() instanceof FailedRecordException failed
+        ? Optional.of(failed.record())
+        : Optional.empty();
+  }
+
+  /** See {@link EntryApplier#skip}. */
+  public void skip(Supplier<List<SkippedRecord>> records) {
+    applier.skip(records);
+  }
+
   @Override
   public void initialize(RaftServer server, RaftGroupId group, RaftStorage raftStorage)
       throws IOException {
@@ -254,7 +271,8 @@ public final class GroupStateMachine extends BaseStateMachine {
         fail(e);
       }
     }
-    if (isClosing.compareAndSet(false, true)) {
+    // After a failed record, the node continues, and closes the replica itself.
+    if (failedRecord().isEmpty() && isClosing.compareAndSet(false, true)) {
       Thread.ofVirtual().name("close-" + spec.name()).start(this::closeReplica);
     }
     return DONE;
@@ -431,7 +449,11 @@ public final class GroupStateMachine extends BaseStateMachine {
   /** Stops the replica permanently. Only the first reason is recorded. */
   void fail(Throwable reason) {
     if (failureReason.compareAndSet(null, reason)) {
-      LOG.error("replica failed and is shutting down group={}", spec.name(), reason);
+      LOG.error(
+          "replica failed and is shutting down group={} reason=\"{}\"",
+          spec.name(),
+          reason.getMessage(),
+          reason);
       appliedIndex.end(reason);
       events.onFailed(reason);
     }

@@ -10,6 +10,7 @@ import io.mailraft.queue.raft.group.GroupFiles;
 import io.mailraft.queue.raft.group.GroupStorage;
 import io.mailraft.queue.raft.group.ReplicaDatabase;
 import io.mailraft.queue.raft.host.RaftRecovery.LogEnd;
+import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.raft.ratis.LogEntries;
 import io.mailraft.queue.raft.ratis.LogVerifier;
 import io.mailraft.queue.raft.ratis.RatisProperties;
@@ -59,7 +60,8 @@ record ContinuedReplica(
   }
 
   /** Copies the database of a closed replica, and applies the rest of its log to the copy. */
-  static ContinuedReplica of(Path old, Path root, GroupSpec group, RocksMemory memory)
+  static ContinuedReplica of(
+      Path old, Path root, GroupSpec group, MemberList members, RocksMemory memory)
       throws IOException {
     Path log = old.resolve("current");
     GroupFiles.check(old);
@@ -77,6 +79,7 @@ record ContinuedReplica(
     ReplicaDatabase database =
         new ReplicaDatabase(root, group.replicatedState().tables(), memory, error -> {});
     EntryApplier applier = new EntryApplier(group);
+    applier.skip(members::skipped);
     LogEnd[] end = {new LogEnd(0, -1, 0)};
     try {
       database.open();

@@ -3,10 +3,12 @@ package io.mailraft.queue.raft.host;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mailraft.api.Baseline;
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.member.RegistrationResponse;
 import io.mailraft.api.member.Storage;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.RaftGroupHandle;
@@ -239,6 +241,7 @@ public final class RaftHost implements AutoCloseable {
     GroupReplica replica =
         new GroupReplica(
             group, id(group.name(), list), settings, memory, room, this::onFailed, this::onClosed);
+    replica.machine().skip(() -> members.list().skipped());
     replica.onCommitted(commitObserver);
     replica.onPropose(gate);
     Map<String, GroupReplica> next = new LinkedHashMap<>(replicas);
@@ -304,6 +307,16 @@ public final class RaftHost implements AutoCloseable {
             LOG.info("replica deleted, because other nodes have the shard group={}", group.name());
           }
         });
+  }
+
+  /** Returns the record that has stopped the open replica of a shard; empty if none has. */
+  public Optional<FailedRecord> failedRecord(String group) {
+    return replica(group).machine().failedRecord();
+  }
+
+  /** Closes the replica of a shard, and keeps its files. Returns a new one that is not open. */
+  public synchronized RaftGroupHandle closeReplica(GroupSpec group) {
+    return reset(group, members.list(), _ -> {});
   }
 
   /** Change of the files of a closed replica. The list of members is on disk before. */
@@ -992,7 +1005,8 @@ public final class RaftHost implements AutoCloseable {
 
   /**
    * Registers a listener for the failure of a replica, because of its log, the disk or a record.
-   * The listener is called once; immediately if a replica has already failed.
+   * The listener is called once; immediately if a replica has already failed. It is not called for
+   * a {@link #failedRecord}.
    */
   public void onBroken(Consumer<Throwable> listener) {
     Throwable reason;
@@ -1006,6 +1020,9 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private void onFailed(Throwable reason) {
+    if (reason instanceof FailedRecordException && !catchingUp) {
+      return;
+    }
     List<Consumer<Throwable>> toNotify;
     synchronized (listeners) {
       if (failure != null) {

@@ -150,7 +150,7 @@ public final class RaftRecovery implements AutoCloseable {
 
   private void add(GroupSpec group) throws IOException {
     Path old = GroupDirectories.newest(settings, known, group.name());
-    replicas.put(group.name(), ContinuedReplica.of(old, root(group), group, memory));
+    replicas.put(group.name(), ContinuedReplica.of(old, root(group), group, known, memory));
   }
 
   /** Returns the end of the log of each group whose data this node has, by its name. */

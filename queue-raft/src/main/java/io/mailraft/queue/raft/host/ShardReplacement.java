@@ -91,7 +91,7 @@ final class ShardReplacement {
     try (ContinuedReplica replica =
         recovery.givenUp()
             ? ContinuedReplica.empty(created, scratch, memory)
-            : ContinuedReplica.of(superseded.getLast(), created, scratch, memory)) {
+            : ContinuedReplica.of(superseded.getLast(), created, scratch, list, memory)) {
       replica.finish(
           TermIndex.valueOf(
               RaftRecovery.next(replica.end().term(), RaftRecovery.TERM_STEP),

@@ -235,7 +235,9 @@ public final class CurrentMembers implements AutoCloseable {
       thread
           .submit(
               () -> {
-                write(file, replicated);
+                if (isStored(replicated)) {
+                  write(file, replicated);
+                }
                 return file;
               })
           .get();

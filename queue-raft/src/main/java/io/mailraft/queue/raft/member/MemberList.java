@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.member;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.mailraft.api.log.SkippedRecord;
 import io.mailraft.api.stored.StoredMember;
 import io.mailraft.api.stored.StoredMembers;
 import io.mailraft.api.stored.StoredReplicas;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Members of the cluster, and removed nodes. Immutable.
@@ -30,6 +32,8 @@ import java.util.stream.Collectors;
  * @param addition last addition of shards
  * @param placement nodes that have a replica of each shard
  * @param recoveries last recovery of each shard that had one, by the name of its group
+ * @param skipped records that no replica applies. They are in this list, because a node needs them
+ *     before it opens its groups
  */
 public record MemberList(
     long version,
@@ -37,7 +41,8 @@ public record MemberList(
     int shards,
     Addition addition,
     ReplicaPlacement placement,
-    Map<String, RecoveredShard> recoveries) {
+    Map<String, RecoveredShard> recoveries,
+    List<SkippedRecord> skipped) {
   /**
    * Addition of shards.
    *
@@ -51,6 +56,7 @@ public record MemberList(
   public static final MemberList NONE = of(Map.of());
 
   public MemberList {
+    skipped = List.copyOf(skipped);
     all = Collections.unmodifiableMap(new TreeMap<>(all));
     recoveries = Collections.unmodifiableMap(new TreeMap<>(recoveries));
   }
@@ -68,7 +74,8 @@ public record MemberList(
         0,
         new Addition(0, 0),
         new ReplicaPlacement(ClusterConfig.REPLICAS, Map.of()),
-        Map.of());
+        Map.of(),
+        List.of());
   }
 
   /**
@@ -89,14 +96,14 @@ public record MemberList(
 
   /** Returns this list with another placement. */
   MemberList with(ReplicaPlacement next) {
-    return new MemberList(version, all, shards, addition, next, recoveries);
+    return new MemberList(version, all, shards, addition, next, recoveries, skipped);
   }
 
   /** Returns this list with the addresses of another one, unless they are older. */
   MemberList withAddressesOf(MemberList other) {
     Map<String, Member> next = new TreeMap<>(all);
     next.replaceAll((name, member) -> other.member(name).map(member::withAddressOf).orElse(member));
-    return new MemberList(version, next, shards, addition, placement, recoveries);
+    return new MemberList(version, next, shards, addition, placement, recoveries, skipped);
   }
 
   /**
@@ -145,7 +152,8 @@ public record MemberList(
         stored.getShards(),
         new Addition(stored.getShardsAddedMillis(), stored.getFormerShards()),
         new ReplicaPlacement(replicas, placed),
-        recoveries);
+        recoveries,
+        stored.getSkippedList());
   }
 
   /** Returns the stored form. */
@@ -156,7 +164,8 @@ public record MemberList(
             .setShards(shards)
             .setShardsAddedMillis(addition.millis())
             .setFormerShards(addition.formerShards())
-            .setReplicas(placement.replicas());
+            .setReplicas(placement.replicas())
+            .addAllSkipped(skipped);
     placement
         .shards()
         .forEach(
@@ -184,12 +193,12 @@ public record MemberList(
   public MemberList with(Member member) {
     Map<String, Member> next = new TreeMap<>(all);
     next.put(member.name(), member);
-    return new MemberList(version + 1, next, shards, addition, placement, recoveries);
+    return new MemberList(version + 1, next, shards, addition, placement, recoveries, skipped);
   }
 
   /** Returns the next version of this list, with another number of shards. */
   public MemberList withShards(int number, Addition added) {
-    return new MemberList(version + 1, all, number, added, placement, recoveries);
+    return new MemberList(version + 1, all, number, added, placement, recoveries, skipped);
   }
 
   /** Returns the next version of this list, with another number of wanted replicas. */
@@ -198,7 +207,7 @@ public record MemberList(
   }
 
   private MemberList next(ReplicaPlacement changed) {
-    return new MemberList(version + 1, all, shards, addition, changed, recoveries);
+    return new MemberList(version + 1, all, shards, addition, changed, recoveries, skipped);
   }
 
   /** Returns the next version of this list, in which a node has copied a shard. */
@@ -227,7 +236,20 @@ public record MemberList(
         shards,
         addition,
         new ReplicaPlacement(placement.replicas(), placed),
-        next);
+        next,
+        skipped);
+  }
+
+  /** Returns the next version of this list, in which one more record is skipped. */
+  public MemberList withSkipped(SkippedRecord record) {
+    return new MemberList(
+        version + 1,
+        all,
+        shards,
+        addition,
+        placement,
+        recoveries,
+        Stream.concat(skipped.stream(), Stream.of(record)).toList());
   }
 
   /** Returns the first log index of the present Raft group with a name; 0 without a recovery. */
@@ -271,7 +293,8 @@ public record MemberList(
         shards,
         addition,
         everywhere().placement(),
-        Map.of());
+        Map.of(),
+        List.of());
   }
 
   /**

@@ -146,6 +146,9 @@ public final class ShardKeys {
   /** Key in {@link #SHARD_STATE}: highest number of shards in a {@code FenceKeys}, an int. */
   public static final byte[] KEY_FENCE = "key-fence".getBytes(StandardCharsets.UTF_8);
 
+  /** Key in {@link #SHARD_STATE}: an {@code Entry} with all records that were skipped. */
+  static final byte[] SKIPPED = "skipped".getBytes(StandardCharsets.UTF_8);
+
   private static final int ID = MessageId.BYTES;
   private static final int NOTIFICATION_BYTES = Long.BYTES + ID + 1 + Integer.BYTES;
   private static final int EVENT_BYTES = ID + Long.BYTES + Integer.BYTES;

@@ -1,0 +1,41 @@
+package io.mailraft.queue.shard.row;
+
+import com.google.protobuf.ByteString;
+import io.mailraft.api.log.Entry;
+import io.mailraft.api.log.SkippedRecord;
+import io.mailraft.queue.raft.Rows;
+import io.mailraft.queue.store.Batch;
+import io.mailraft.queue.store.ReadView;
+
+/**
+ * Records that a shard has skipped. Nodes repeat a record until it has a result, so the shard must
+ * recognize the repetitions. The apply thread writes; any thread can read.
+ */
+public final class SkippedRecords {
+  private volatile Entry row = Entry.getDefaultInstance();
+
+  public void load(ReadView view) {
+    row =
+        view.get(ShardKeys.SHARD_STATE, ShardKeys.SKIPPED)
+            .map(bytes -> Rows.parse(Entry.parser(), bytes, "row of the skipped records"))
+            .orElseGet(Entry::getDefaultInstance);
+  }
+
+  public void add(SkippedRecord record, Batch batch) {
+    Entry next = row.toBuilder().addSkipped(record).build();
+    batch.put(ShardKeys.SHARD_STATE, ShardKeys.SKIPPED, next.toByteArray());
+    row = next;
+  }
+
+  public int count() {
+    return row.getSkippedCount();
+  }
+
+  /** Returns whether a record of a message was skipped at a log index or later. */
+  public boolean concern(ByteString id, long fromIndex) {
+    return count() > 0
+        && !id.isEmpty()
+        && row.getSkippedList().stream()
+            .anyMatch(record -> record.getId().equals(id) && record.getIndex() >= fromIndex);
+  }
+}
