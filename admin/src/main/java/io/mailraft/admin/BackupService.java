@@ -9,7 +9,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.BackupEncoder;
 import io.mailraft.api.admin.BackupPart;
 import io.mailraft.api.admin.BackupsGrpc;
 import io.mailraft.api.admin.BeginRestoreRequest;
@@ -20,14 +19,10 @@ import io.mailraft.api.admin.RestoreRecordsResponse;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
-import io.mailraft.api.log.EntryChange;
-import io.mailraft.api.log.Record;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.queue.store.StoreException;
-import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretsKey;
 import java.io.IOException;
 import java.security.MessageDigest;
@@ -36,9 +31,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -48,7 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class BackupService extends BackupsGrpc.BackupsImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(BackupService.class);
   private static final int BACKUPS_MAX = 2;
-  private static final int PART_BYTES = 256 << 10;
+
   private static final int READY_CHECK_MILLIS = 1000;
 
   /** A waiting backup keeps deleted mail on the disk. */
@@ -162,40 +154,19 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
       ServerCallStreamObserver<BackupPart> call,
       Semaphore ready)
       throws IOException, InterruptedException {
-    String id = UUID.randomUUID().toString();
+    BackupContent content =
+        new BackupContent(
+            config, version, clock.millis(), Optional.of(key), part -> send(part, call, ready));
+    content
+        .header()
+        .setLevel(queue.formatLevel())
+        .setQueue(withQueue)
+        .setShards(queue.members().shards())
+        .setOutdated(outdated);
+    String id = content.header().getId();
     LOG.info("backup begins id={}", id);
-    BackupEncoder encoder = new BackupEncoder();
-    String authenticating = key.fingerprint();
-    Set<String> secretsKeys = new TreeSet<>();
-    BackupEnd end =
-        queue
-            .backup()
-            .write(
-                withQueue,
-                new BackupWriter.Output() {
-                  @Override
-                  public void begin() {
-                    encoder.add(
-                        BackupRecord.newBuilder()
-                            .setHeader(header(id, withQueue, authenticating).setOutdated(outdated))
-                            .build());
-                  }
-
-                  @Override
-                  public void add(Record record) throws IOException, InterruptedException {
-                    for (EntryChange entry : record.getWriteEntries().getChangesList()) {
-                      SealedEntries.keyOf(entry).ifPresent(secretsKeys::add);
-                    }
-                    encoder.add(BackupRecord.newBuilder().setChange(record).build());
-                    if (encoder.size() >= PART_BYTES) {
-                      send(encoder, call, ready);
-                    }
-                  }
-                });
-    encoder.end(
-        end.toBuilder().addAllSecretsKeys(secretsKeys).build(),
-        hashed -> ByteString.copyFrom(mac(authenticating, hashed).orElseThrow()));
-    send(encoder, call, ready);
+    BackupEnd end = queue.backup().write(withQueue, content);
+    content.end(end);
     call.onCompleted();
     LOG.info(
         "backup complete id={} documents={} entries={} messages={} deliveries={}",
@@ -206,32 +177,8 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         end.getDeliveries());
   }
 
-  private BackupHeader.Builder header(String id, boolean withQueue, String secretsKey) {
-    return BackupHeader.newBuilder()
-        .setId(id)
-        .setCluster(config.cluster().name())
-        .setNode(config.node().id())
-        .setVersion(version)
-        .setLevel(queue.formatLevel())
-        .setCreatedMillis(clock.millis())
-        .setQueue(withQueue)
-        .setShards(queue.members().shards())
-        .setSecretsKey(secretsKey)
-        .setSecretsKeyFile(key.file().toAbsolutePath().toString());
-  }
-
-  /**
-   * Returns the authentication code of a backup; empty if this node lacks the key.
-   *
-   * @param end has the hash of all other records
-   */
-  private Optional<byte[]> mac(String fingerprint, BackupEnd end) {
-    return key.mac(
-        fingerprint, "mailraft backup", end.toBuilder().clearMac().build().toByteArray());
-  }
-
   private static void send(
-      BackupEncoder encoder, ServerCallStreamObserver<BackupPart> call, Semaphore ready)
+      ByteString part, ServerCallStreamObserver<BackupPart> call, Semaphore ready)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
     while (!call.isReady() && !call.isCancelled()) {
@@ -243,7 +190,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
     if (call.isCancelled()) {
       throw new CancelledException();
     }
-    call.onNext(BackupPart.newBuilder().setContent(encoder.take()).build());
+    call.onNext(BackupPart.newBuilder().setContent(part).build());
   }
 
   @Override
@@ -267,11 +214,16 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
 
   /** Checks that a backup is authentic, and that this node can read its secrets. */
   private void checkKeys(BeginRestoreRequest request, BackupHeader header, BackupEnd end) {
-    Optional<byte[]> mac = mac(header.getSecretsKey(), end);
+    Optional<byte[]> mac = BackupContent.mac(key, header.getSecretsKey(), end);
     if (mac.isPresent() && !MessageDigest.isEqual(mac.get(), end.getMac().toByteArray())) {
       throw error(
           Status.FAILED_PRECONDITION,
           "the backup is not authentic: it was changed after it was written; use another one");
+    }
+    if (header.getSecretsKey().isEmpty() && !request.getUnverified()) {
+      throw error(
+          Status.FAILED_PRECONDITION,
+          "the backup was written without the key for secrets, so it cannot be authenticated; if the file was kept safe, restore with --unverified");
     }
     if (mac.isEmpty() && !request.getUnverified()) {
       throw missingKey(

@@ -1,5 +1,6 @@
 package io.mailraft.node;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -46,6 +47,24 @@ final class DataDirectoryLock implements AutoCloseable {
     channel.close();
     throw new IOException(
         directory + " is in use by another mailraft process; stop it or change node.dataDir");
+  }
+
+  /**
+   * Keeps nodes from using a directory, without a write to it.
+   *
+   * @throws IOException if a node uses it
+   */
+  static Closeable share(Path directory) throws IOException {
+    Path file = directory.resolve("lock");
+    if (!Files.isRegularFile(file)) {
+      return () -> {};
+    }
+    FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+    if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+      channel.close();
+      throw new IOException(directory + " is in use by another mailraft process; stop it first");
+    }
+    return channel;
   }
 
   @Override

@@ -131,6 +131,7 @@ public final class Main {
           case "node move" -> new MoveCommand();
           case "node rejoin" -> new RejoinCommand();
           case "node recover" -> new RecoverCommand();
+          case "read-data" -> new ReadDataCommand();
           default -> throw new IllegalArgumentException("unknown command " + name);
         };
     command.readOptions(words.subList(length, words.size()));

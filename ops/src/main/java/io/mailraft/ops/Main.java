@@ -8,6 +8,7 @@ import io.mailraft.ops.account.DkimCommand;
 import io.mailraft.ops.account.QuotaCommand;
 import io.mailraft.ops.account.SecretCommand;
 import io.mailraft.ops.backup.BackupCommand;
+import io.mailraft.ops.backup.ExportCommand;
 import io.mailraft.ops.backup.RestoreCommand;
 import io.mailraft.ops.cluster.DemoCommand;
 import io.mailraft.ops.cluster.InitCommand;
@@ -77,6 +78,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       VerifyStateCommand.class,
       BackupCommand.class,
       RestoreCommand.class,
+      ExportCommand.class,
       DkimCommand.class,
       SecretCommand.class,
       WebhookCommand.class,

@@ -11,6 +11,7 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.channels.Channels;
@@ -22,6 +23,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -39,7 +41,7 @@ import picocli.CommandLine.Parameters;
           + " audit log. With --queue, also the queued messages with their content.",
       "With a passphrase, the whole file is encrypted. Without one, only the secrets are. A restore also needs the"
           + " key for secrets, which is in a file of each node. The command prints the name of this file.",
-      "Exit status: 0; 1 if the file cannot be written; 2 if the command line is wrong; 3 if the"
+      "Exit status: 0; 1 if the file cannot be written, or lacks something that --data-dir cannot read; 2 if the command line is wrong; 3 if the"
           + " node cannot be reached, or reaches no majority."
     })
 public final class BackupCommand extends AdminCommand implements Callable<Integer> {
@@ -63,6 +65,13 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
           "Writes the backup even if the node reaches no majority. It can then lack confirmed changes.")
   private boolean force;
 
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description =
+          "Reads this data directory of a stopped node, with its mail. Needs no other node, changes no file, and reports what it cannot read. -c or -d selects the settings of that node.")
+  private Optional<Path> dataDirectory = Optional.empty();
+
   @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
 
   @Override
@@ -74,8 +83,9 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
             : target;
     Optional<BackupCipher> cipher = passphrase.forWriting().map(BackupCipher::create);
     try {
-      print(file, write(file.toAbsolutePath(), cipher));
-      return 0;
+      BackupFile backup = write(file.toAbsolutePath(), cipher);
+      print(file, backup);
+      return backup.end().getUnreadable() == 0 ? 0 : ExitStatus.FAILED;
     } catch (FileAlreadyExistsException e) {
       err().println("mailraft: " + file + " exists; choose another name");
       return ExitStatus.FAILED;
@@ -96,23 +106,13 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     temporary.toFile().deleteOnExit(); // if the command is interrupted
     try {
       try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-        CreateBackupRequest request =
-            CreateBackupRequest.newBuilder()
-                .setAuthor(CurrentUser.name())
-                .setQueue(queue)
-                .setForce(force)
-                .build();
         OutputStream out = Channels.newOutputStream(channel);
         if (cipher.isPresent()) {
           try (OutputStream encrypting = cipher.get().encrypt(out)) {
-            client().stream(
-                BackupsGrpc.getCreateBackupMethod(),
-                request,
-                part -> part.getContent().writeTo(encrypting));
+            fetch(encrypting);
           }
         } else {
-          client().stream(
-              BackupsGrpc.getCreateBackupMethod(), request, part -> part.getContent().writeTo(out));
+          fetch(out);
         }
         channel.force(true);
       }
@@ -125,11 +125,59 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     }
   }
 
-  /** Prints a warning if a backup was forced on a node without a majority. */
-  static void warnIfOutdated(BackupHeader header, PrintWriter err) {
+  private void fetch(OutputStream out) throws AdminException, IOException {
+    if (dataDirectory.isPresent()) {
+      readStoppedNode(dataDirectory.get(), out);
+      return;
+    }
+    CreateBackupRequest request =
+        CreateBackupRequest.newBuilder()
+            .setAuthor(CurrentUser.name())
+            .setQueue(queue)
+            .setForce(force)
+            .build();
+    client().stream(
+        BackupsGrpc.getCreateBackupMethod(), request, part -> part.getContent().writeTo(out));
+  }
+
+  /** Uses another process, because commands run without the libraries of a node. */
+  private void readStoppedNode(Path data, OutputStream out) throws IOException {
+    String home =
+        Optional.ofNullable(System.getenv("MAILRAFT_HOME"))
+            .orElseThrow(() -> invalid("--data-dir needs the script mailraft"));
+    ProcessBuilder reader =
+        new ProcessBuilder(Path.of(home, "mailraft").toString(), "read-data")
+            .redirectError(ProcessBuilder.Redirect.INHERIT);
+    for (String name : List.of("--config", "--directory")) {
+      Optional.ofNullable(commandLine().getParseResult().matchedOption(name))
+          .ifPresent(
+              option -> reader.command().addAll(List.of(name, option.stringValues().getLast())));
+    }
+    reader.environment().put("MAILRAFT_BUILD", "no");
+    reader
+        .environment()
+        .put(
+            "MAILRAFT_CONFIG_NODE_DATADIR",
+            "'" + data.toAbsolutePath().toString().replace("'", "''") + "'");
+    Process process = reader.start();
+    try (InputStream content = process.getInputStream()) {
+      content.transferTo(out);
+    }
+    if (process.onExit().join().exitValue() != 0) {
+      throw new IOException("cannot read " + data);
+    }
+  }
+
+  /** Prints a warning if a backup was written without a majority, or from damaged data. */
+  static void warnIfIncomplete(BackupHeader header, BackupEnd end, PrintWriter err) {
+    if (end.getUnreadable() > 0) {
+      err.println(
+          "mailraft: warning: the backup can be INCOMPLETE; parts that could not be read: "
+              + end.getUnreadable());
+    }
     if (!header.getOutdated().isEmpty()) {
       err.println(
-          "mailraft: warning: the backup was forced, and can lack confirmed changes: "
+          "mailraft: warning: the backup can lack confirmed changes: "
               + ConsoleText.printable(header.getOutdated()));
     }
   }
@@ -151,7 +199,7 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     out.println(
         "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
             .formatted(header.getSecretsKeyFile(), header.getNode()));
-    warnIfOutdated(header, err());
+    warnIfIncomplete(header, end, err());
     if (!backup.isEncrypted()) {
       err()
           .println(

@@ -107,7 +107,7 @@ public final class BackupFile {
 
   /** Receiver of records. */
   public interface BatchConsumer {
-    void accept(List<BackupRecord> batch) throws AdminException;
+    void accept(List<BackupRecord> batch) throws AdminException, IOException;
   }
 
   /**

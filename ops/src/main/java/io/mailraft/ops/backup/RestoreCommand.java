@@ -73,7 +73,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
       err().println("mailraft: cannot restore: " + e.getMessage());
       return ExitStatus.FAILED;
     }
-    BackupCommand.warnIfOutdated(header, err());
+    BackupCommand.warnIfIncomplete(header, end, err());
     PrintWriter out = out();
     out.println(
         "Restored the state of cluster %s at %s: %d versions of the cluster document, %d entries."

@@ -13,6 +13,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.shard.OpenMessages;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
 import java.io.IOException;
 import java.util.List;
@@ -72,7 +73,7 @@ public final class BackupWriter {
     Optional<MessageId> last = Optional.empty();
     do {
       try (Store.Frozen state = replicas.shardClient(shard.number()).group().freeze()) {
-        OpenMessages messages = new OpenMessages(shard, state);
+        OpenMessages messages = new OpenMessages(shard::damaged, state);
         List<MessageId> page = messages.list(last, MESSAGES);
         for (MessageId id : page) {
           writeMessage(messages, id, output, end);
@@ -82,7 +83,7 @@ public final class BackupWriter {
     } while (last.isPresent());
   }
 
-  private static void writeMessage(
+  static void writeMessage(
       OpenMessages messages, MessageId id, Output output, BackupEnd.Builder end)
       throws IOException, InterruptedException {
     Optional<Record> message = messages.message(id);
@@ -100,7 +101,7 @@ public final class BackupWriter {
     }
   }
 
-  private static void writeEntries(Store.Frozen state, Output output, BackupEnd.Builder end)
+  static void writeEntries(ReadView state, Output output, BackupEnd.Builder end)
       throws IOException, InterruptedException {
     List<EntryChange> page = KeyValueTable.export(state, Optional.empty(), ENTRIES_BYTES);
     while (!page.isEmpty()) {
@@ -121,8 +122,7 @@ public final class BackupWriter {
    * Writes the newest version under the next number, because a new cluster may already have a
    * version 1. All versions follow as previous ones.
    */
-  private static void writeDocuments(
-      DocumentHistory documents, Output output, BackupEnd.Builder end)
+  static void writeDocuments(DocumentHistory documents, Output output, BackupEnd.Builder end)
       throws IOException, InterruptedException {
     boolean newest = true;
     for (DocumentHistory.Version version : documents.versions()) {

@@ -18,18 +18,21 @@ import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
+import io.mailraft.queue.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Reader of the open messages of a shard as log records that store them again. Deliveries that have
  * ended keep their numbers, because return paths and applications refer to them.
  *
+ * @param damaged returns the error for a description of damaged content
  * @param view state that does not change between reads
  */
-public record OpenMessages(Shard shard, ReadView view) {
+public record OpenMessages(Function<String, StoreException> damaged, ReadView view) {
 
   /** Returns the next messages in the order of their ids. */
   public List<MessageId> list(Optional<MessageId> after, int limit) {
@@ -95,7 +98,7 @@ public record OpenMessages(Shard shard, ReadView view) {
     byte[] row = view.get(ShardKeys.BODY, ShardKeys.body(id, number)).orElseThrow();
     return ContentRow.chunk(id, number, row)
         .orElseThrow(
-            () -> shard.damaged("wrong checksum of chunk " + number + " of message " + id));
+            () -> damaged.apply("wrong checksum of chunk " + number + " of message " + id));
   }
 
   /** The notification that a message contains is closed. Each recipient has its time of sending. */

@@ -129,6 +129,12 @@ final class RocksOptions implements AutoCloseable {
     return database;
   }
 
+  /** Lets the database work although some of its files are damaged or missing. */
+  void tolerateDamage() {
+    database.setParanoidChecks(false).setAvoidFlushDuringShutdown(true);
+    families.forEach(family -> family.getOptions().setDisableAutoCompactions(true));
+  }
+
   /**
    * Returns the column families: first that of the applied position, then the tables in their
    * order.

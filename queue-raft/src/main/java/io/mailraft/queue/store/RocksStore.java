@@ -99,6 +99,20 @@ public final class RocksStore implements Store {
    */
   public static RocksStore open(
       Path directory, List<Table> tables, RocksMemory memory, Consumer<Throwable> onError) {
+    return open(directory, tables, memory, onError, false);
+  }
+
+  /** Opens a temporary copy of a database that can be damaged. Only reads of damaged rows fail. */
+  public static RocksStore openDamaged(Path directory, List<Table> tables, RocksMemory memory) {
+    return open(directory, tables, memory, error -> {}, true);
+  }
+
+  private static RocksStore open(
+      Path directory,
+      List<Table> tables,
+      RocksMemory memory,
+      Consumer<Throwable> onError,
+      boolean toleratesDamage) {
     List<Table> unknown;
     try {
       unknown = RocksOptions.unknownTables(directory, tables);
@@ -108,6 +122,9 @@ public final class RocksStore implements Store {
     // RocksDB opens a database only with all of its column families.
     RocksOptions options =
         new RocksOptions(Stream.concat(tables.stream(), unknown.stream()).toList(), memory);
+    if (toleratesDamage) {
+      options.tolerateDamage();
+    }
     try {
       Files.createDirectories(directory);
       List<ColumnFamilyHandle> handles = new ArrayList<>();
@@ -115,7 +132,9 @@ public final class RocksStore implements Store {
           RocksDB.open(options.database(), directory.toString(), options.families(), handles);
       RocksStore store = new RocksStore(directory, onError, options, database, tables, handles);
       try {
-        store.checkFiles();
+        if (!toleratesDamage) {
+          store.checkFiles();
+        }
         store.applied = store.position(store.latestOptions);
         store.checkEmpty(unknown, handles.subList(1 + tables.size(), handles.size()));
         return store;

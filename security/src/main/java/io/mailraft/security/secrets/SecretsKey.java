@@ -80,6 +80,11 @@ public final class SecretsKey {
     } catch (IOException e) {
       throw unusable(file, e);
     }
+    return openExisting(file);
+  }
+
+  /** Like {@link #open}, but fails if the file is missing. */
+  public static SecretsKey openExisting(Path file) throws IOException {
     return new SecretsKey(file, read(file));
   }
 

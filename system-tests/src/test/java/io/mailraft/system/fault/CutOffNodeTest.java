@@ -84,7 +84,7 @@ class CutOffNodeTest {
         assertReadsAreMarked(node, http);
         assertTimeoutOfChangeWarns(other);
         assertThat(CommandResult.expect(0, node, "backup", "--queue", "--force", file("forced")))
-            .contains("the backup was forced, and can lack confirmed changes");
+            .contains("the backup can lack confirmed changes");
       } finally {
         other.resume();
       }

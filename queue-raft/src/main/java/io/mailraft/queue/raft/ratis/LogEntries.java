@@ -25,16 +25,55 @@ public final class LogEntries {
       if (segment.end().orElse(Long.MAX_VALUE) <= after) {
         continue;
       }
-      byte[] bytes = DurableFiles.read(segment.file());
-      LogSegmentReader frames = new LogSegmentReader(bytes, entryBytesMax);
+      read(segment, after, entryBytesMax, reader);
+    }
+  }
+
+  /**
+   * Like {@link #read}, for a log that can be damaged. Leaves out entries that cannot be read.
+   *
+   * @param problems gets the error of each file that cannot be read, or has a damaged end
+   */
+  public static void readDamaged(
+      Path current,
+      long after,
+      int entryBytesMax,
+      Consumer<LogEntryProto> reader,
+      Consumer<String> problems)
+      throws IOException {
+    for (LogSegmentFile segment : LogSegmentFile.list(current)) {
+      try {
+        if (segment.end().orElse(Long.MAX_VALUE) > after
+            && read(segment, after, entryBytesMax, reader)
+                instanceof LogSegmentReader.Frame.Damaged) {
+          problems.accept("the end of " + segment.file() + " is damaged");
+        }
+      } catch (IOException e) {
+        problems.accept(String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  /** Reads the complete entries of a segment, and returns what follows them. */
+  private static LogSegmentReader.Frame read(
+      LogSegmentFile segment, long after, int entryBytesMax, Consumer<LogEntryProto> reader)
+      throws IOException {
+    byte[] bytes = DurableFiles.read(segment.file());
+    LogSegmentReader frames = new LogSegmentReader(bytes, entryBytesMax);
+    long last = segment.start() - 1;
+    while (true) {
       int start = frames.offset();
-      while (frames.next() instanceof LogSegmentReader.Frame.Whole(long index, int next)) {
+      LogSegmentReader.Frame frame = frames.next();
+      if (frame instanceof LogSegmentReader.Frame.Whole(long index, int next)) {
+        last = index;
         if (index > after) {
           reader.accept(
               LogEntryProto.parseDelimitedFrom(
                   new ByteArrayInputStream(bytes, start, next - start)));
         }
-        start = next;
+      } else if (!frames.skipDamage(
+          last + 1, segment.end().orElse(last + LogVerifier.SEGMENT_ENTRIES_MAX))) {
+        return frame;
       }
     }
   }

@@ -103,16 +103,30 @@ public final class LogSegmentReader {
    * frame and before an offset. The length of the current frame is wrong then.
    */
   boolean hasLaterEntry(long fromIndex, long toIndex, int before) {
+    return laterEntry(fromIndex, toIndex, before) >= 0;
+  }
+
+  /**
+   * Moves past damage, to the next complete entry with an index in a range. Returns false if there
+   * is none.
+   */
+  boolean skipDamage(long fromIndex, long toIndex) {
+    int next = laterEntry(fromIndex, toIndex, bytes.length);
+    at = Math.max(at, next);
+    return next >= 0;
+  }
+
+  private int laterEntry(long fromIndex, long toIndex, int before) {
     for (int from = at + 1; from < Math.min(before, bytes.length - CRC_BYTES); from++) {
       // Cheap check first: an entry starts with the tag of its term, or of its index in term 0.
       if (looksLikeEntry(from)
           && frame(from) instanceof Frame.Whole whole
           && whole.index() >= fromIndex
           && whole.index() <= toIndex) {
-        return true;
+        return from;
       }
     }
-    return false;
+    return -1;
   }
 
   private boolean looksLikeEntry(int from) {

@@ -33,7 +33,7 @@ public final class LogVerifier {
   private static final Logger LOG = LoggerFactory.getLogger(LogVerifier.class);
 
   /** Maximum number of entries in a segment after a damaged one. */
-  private static final long SEGMENT_ENTRIES_MAX = 1_000_000;
+  static final long SEGMENT_ENTRIES_MAX = 1_000_000;
 
   private LogVerifier() {}
 
