@@ -12,6 +12,7 @@ import io.mailraft.config.node.TimelineConfig;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
@@ -408,6 +409,10 @@ public final class QueueCluster implements AutoCloseable {
   @Override
   public void close() {
     sinks.values().forEach(Sink::unbind);
+    List<String> failedRecords =
+        running.values().stream()
+            .flatMap(queue -> queue.health().faults().detail(FaultCause.RECORD_FAILED).stream())
+            .toList();
     List<Thread> closing =
         running.values().stream().map(queue -> Thread.ofVirtual().start(queue::close)).toList();
     running.clear();
@@ -421,6 +426,7 @@ public final class QueueCluster implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     invariants.close();
+    assertThat(failedRecords).isEmpty();
     fatalErrors.values().forEach(FatalErrors::assertNone);
   }
 }

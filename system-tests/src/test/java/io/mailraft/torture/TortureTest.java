@@ -114,7 +114,7 @@ class TortureTest {
         run(
             Long.getLong("mailraft.seed", 4),
             30,
-            Set.of(FaultKind.WIPE, FaultKind.CORRUPT),
+            Set.of(FaultKind.WIPE, FaultKind.CORRUPT, FaultKind.OLD_DISK),
             Optional.empty());
     assertThat(result.findings()).isEmpty();
     assertThat(result.deliveryCountReport().acceptedMessages()).isPositive();

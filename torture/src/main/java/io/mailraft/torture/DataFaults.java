@@ -5,9 +5,12 @@ import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FileDamage;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -73,6 +76,63 @@ public final class DataFaults {
     @Override
     public Set<Integer> expectedExitCodes() {
       return Set.of(ExitCodes.SIGKILL);
+    }
+  }
+
+  /** Copies the content of a directory to an empty one. A later power cut does not undo this. */
+  public static void copy(Path from, Path to) throws IOException {
+    Files.createDirectories(to);
+    try (Stream<Path> entries = Files.list(from)) {
+      for (Path entry : entries.toList()) {
+        Path copy =
+            Files.copy(entry, to.resolve(entry.getFileName()), StandardCopyOption.COPY_ATTRIBUTES);
+        if (Files.isDirectory(entry)) {
+          copy(entry, copy);
+        } else {
+          sync(copy);
+        }
+      }
+    }
+    sync(to);
+  }
+
+  private static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path)) {
+      channel.force(true);
+    }
+  }
+
+  /** Sets nodes back to a copy of their data, like the snapshot of a virtual machine. */
+  record OldDisk() implements FaultInjector {
+    private static final Duration START_MAX = Duration.ofMinutes(2);
+
+    private static Path snapshot(NodeProcess node) {
+      return node.configFile().resolveSibling(node.id() + ".snapshot");
+    }
+
+    @Override
+    public void inject(FaultInjection fault, List<NodeProcess> nodes) throws Exception {
+      for (NodeProcess node : nodes) {
+        node.kill();
+        copy(node.dataDirectory(), snapshot(node));
+        node.start();
+        var _ = node.awaitReadyLine(START_MAX);
+      }
+    }
+
+    @Override
+    public void heal(List<NodeProcess> nodes) throws Exception {
+      for (NodeProcess node : nodes) {
+        node.kill();
+        empty(node.dataDirectory());
+        copy(snapshot(node), node.dataDirectory());
+        empty(snapshot(node));
+      }
+    }
+
+    @Override
+    public Optional<DataLoss> dataLoss(NodeProcess node) {
+      return Optional.of(DataLoss.OLD_COPY);
     }
   }
 

@@ -4,6 +4,8 @@ package io.mailraft.torture;
 enum DataLoss {
   /** The data directory is empty. The start must fail. */
   EMPTIED("has another data directory"),
+  /** The data directory is an old copy. The start must fail. */
+  OLD_COPY("is an old copy"),
   /** Files that every start reads are damaged. The start must fail. */
   CERTAIN("is damaged"),
   /**

@@ -45,6 +45,7 @@ final class ProcessFaults {
     injectors.put(FaultKind.SINK_BUSY, new SinkFault(sink::busy));
     injectors.put(FaultKind.SINK_SLOW, new SinkFault(sink::slow));
     injectors.put(FaultKind.WIPE, new DataFaults.Wipe());
+    injectors.put(FaultKind.OLD_DISK, new DataFaults.OldDisk());
     injectors.put(FaultKind.CORRUPT, new DataFaults.Corrupt(log));
     for (FaultKind fault : FaultKind.values()) {
       if (fault.changesMembers()) {

@@ -6,6 +6,8 @@ import io.mailraft.ops.Main;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Help.Ansi;
@@ -34,5 +36,21 @@ public record CommandResult(int status, String text) {
         .as("%s: %s", String.join(" ", command), result.text())
         .isEqualTo(status);
     return result.text();
+  }
+
+  /** Like {@link #expect}, for a command that the script runs on the machine of a node. */
+  public static String expectLocal(int status, NodeProcess node, String... command)
+      throws Exception {
+    Path output = Files.createTempFile(node.configFile().getParent(), "command-", ".out");
+    Process process =
+        node.operate(command).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+    try {
+      assertThat(process.waitFor(ClusterRun.TIMEOUT)).as("end of %s", List.of(command)).isTrue();
+    } finally {
+      process.destroyForcibly();
+    }
+    String text = Files.readString(output);
+    assertThat(process.exitValue()).as("%s: %s", String.join(" ", command), text).isEqualTo(status);
+    return text;
   }
 }

@@ -19,6 +19,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -513,12 +514,20 @@ public final class LocalCluster implements AutoCloseable {
    * NodeProcess#exitCode}.
    *
    * @throws IOException with the status and the last log lines of each other exit, and with each
-   *     violation in {@link #appends}
+   *     violation in {@link #appends} or record that has stopped a replica
    */
   public void requireNoFatalError() throws IOException {
     List<String> errors = new ArrayList<>(appends().violations());
     for (NodeProcess node : nodes.values()) {
       errors.addAll(node.takeUnnoticedExits());
+      if (Files.exists(node.errorLog())) {
+        try (Stream<String> lines = Files.lines(node.errorLog(), StandardCharsets.ISO_8859_1)) {
+          lines
+              .filter(line -> line.contains("FailedRecordException"))
+              .findFirst()
+              .ifPresent(errors::add);
+        }
+      }
     }
     if (!errors.isEmpty() && !allowsFatalErrors) {
       throw new IOException(String.join("\n", errors));

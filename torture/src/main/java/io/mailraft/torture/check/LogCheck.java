@@ -32,6 +32,7 @@ public final class LogCheck {
               "OutOfMemoryError",
               "StackOverflowError",
               "ApplyException",
+              "FailedRecordException",
               "shard rejected outcomes",
               "outcome dropped",
               // The effects of faults on a task of a shard have the level WARN.

@@ -118,6 +118,16 @@ public record BugScenario(FaultPlan plan, Check check, LoadKind load) {
                       PAUSE_MILLIS,
                       List.of(FaultInjection.ofNodes(FaultKind.WIPE, BUSY_MILLIS, 2)))),
               Check.DAMAGE);
+      case IGNORE_MARKS ->
+          new BugScenario(
+              repeated(
+                  1,
+                  new FaultPlan.Round(
+                      PAUSE_MILLIS,
+                      List.of(FaultInjection.ofNodes(FaultKind.OLD_DISK, BUSY_MILLIS, 2)))),
+              Check.DAMAGE);
+      // No round, because it would wait for the stopped shard on each node.
+      case FAIL_IN_APPLY -> new BugScenario(new FaultPlan(List.of()), Check.LOG);
       case NO_FSYNC ->
           new BugScenario(
               repeated(

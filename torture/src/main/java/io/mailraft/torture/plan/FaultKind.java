@@ -28,6 +28,11 @@ public enum FaultKind {
   WIPE,
   /** Data files of the node are damaged, see {@link FileDamage}. The node must rejoin. */
   CORRUPT,
+  /**
+   * The data directory of the node is copied, and set back to the copy at the end. The node must
+   * rejoin.
+   */
+  OLD_DISK,
   /** The machine of the node loses power. Data that was not synced to disk is lost. */
   POWER_CUT,
   /** The disk of the node is full. */
@@ -165,7 +170,7 @@ public enum FaultKind {
 
   /** Returns whether the fault is the only one of its round. */
   boolean isAlone() {
-    return isSickness() || this == RESTORE || this == RECOVER;
+    return isSickness() || this == OLD_DISK || this == RESTORE || this == RECOVER;
   }
 
   /** Returns whether the fault concerns the link between its target and one other node. */
@@ -224,7 +229,7 @@ public enum FaultKind {
    * report outcomes.
    */
   public boolean endsProcesses() {
-    return EnumSet.of(KILL, STOP, WIPE, POWER_CUT, UPGRADE, SHARD_OUT).contains(this);
+    return EnumSet.of(KILL, STOP, WIPE, OLD_DISK, POWER_CUT, UPGRADE, SHARD_OUT).contains(this);
   }
 
   /** Returns whether the fault is a change by an operator: a join, a removal or a drain. */
@@ -249,7 +254,7 @@ public enum FaultKind {
    * same time.
    */
   boolean losesData() {
-    return this == WIPE || this == CORRUPT || this == REMOVE || this == REINSTALL;
+    return EnumSet.of(WIPE, CORRUPT, OLD_DISK, REMOVE, REINSTALL).contains(this);
   }
 
   /** Returns the name on the command line, such as {@code sink-busy}. */

@@ -1,5 +1,6 @@
 package io.mailraft.torture.seededbugs;
 
+import io.mailraft.api.stored.StoredDelivery;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeTransform;
@@ -44,8 +45,22 @@ public enum SeededBug {
   KNOW_ANY_STORAGE(
       "io.mailraft.queue.raft.member.StorageMembership",
       Edit.atStart("register", code -> code.iconst_1().ireturn())),
+  /** Nodes do not compare the marks of their storages, so an old copy of a disk can start. */
+  IGNORE_MARKS(
+      "io.mailraft.queue.raft.member.StorageHistory",
+      Edit.atStart("lacks", code -> code.iconst_0().ireturn())),
   /** Writes through a file channel, such as those of the Raft log, are not synced to disk. */
   NO_FSYNC("sun.nio.ch.FileChannelImpl", Edit.atStart("force", CodeBuilder::return_)),
+  /** Apply throws an exception for some deliveries; see {@link SeededBugAgent#failFor}. */
+  FAIL_IN_APPLY(
+      "io.mailraft.queue.shard.DeliveryTable",
+      Edit.atStart(
+          "create",
+          code -> Code.failFor(code.aload(code.parameterSlot(1)), "mailraft.failingStart")),
+      Edit.before(
+          "end",
+          ReturnInstruction.class::isInstance,
+          code -> Code.failFor(code.dup(), "mailraft.failingEnd"))),
   /** A node treats its lease as valid forever. */
   IGNORE_LEASE(
       "io.mailraft.queue.claim.NodeLease",
@@ -301,6 +316,18 @@ public enum SeededBug {
     static void returnEmptySet(CodeBuilder code) {
       code.invokestatic(ConstantDescs.CD_Set, "of", MethodTypeDesc.of(ConstantDescs.CD_Set), true)
           .areturn();
+    }
+
+    /** Passes the row on the stack to the agent. */
+    static void failFor(CodeBuilder code, String property) {
+      code.loadConstant(property)
+          .invokestatic(
+              AGENT,
+              "failFor",
+              MethodTypeDesc.of(
+                  ConstantDescs.CD_void,
+                  ClassDesc.of(StoredDelivery.class.getName()),
+                  ConstantDescs.CD_String));
     }
 
     /** Returns false from some calls. */

@@ -1,5 +1,6 @@
 package io.mailraft.torture.seededbugs;
 
+import io.mailraft.api.stored.StoredDelivery;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -116,6 +117,16 @@ public final class SeededBugAgent {
    */
   public static boolean drops() {
     return CALLS.incrementAndGet() % CALLS_PER_DROP == 0;
+  }
+
+  /**
+   * Throws an exception for the recipient in a system property, or for all if it is not set. Called
+   * by the changed code of {@link SeededBug#FAIL_IN_APPLY}.
+   */
+  public static void failFor(StoredDelivery row, String property) {
+    if (row.getAddress().equals(System.getProperty(property, row.getAddress()))) {
+      throw new IllegalStateException("seeded bug");
+    }
   }
 
   /** Called by the changed code of {@link SeededBug#RETRY_RELEASES}. */
