@@ -65,6 +65,13 @@ drainSeconds: 60
 # If false, one machine can run a majority of the nodes. Only for tests.
 oneNodePerMachine: true
 
+# Pods are spread over availability zones. If true, a pod waits instead of starting in a zone that has more pods than another.
+# All machines then need the label topology.kubernetes.io/zone.
+strictZoneSpread: false
+
+# Rack of each pod, like { mailraft-0: zone-a }. Default: the zone of its machine, if Kubernetes copies that label to pods (from 1.35 on).
+racks: {}
+
 # Revision of the release for which the chart does not check that a majority of the nodes keeps running.
 uncheckedRevision: 0
 

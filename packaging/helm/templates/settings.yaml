@@ -10,5 +10,8 @@ data:
   cluster.yaml: |
     cluster:
       {{- .Values.settings.cluster | default dict | deepCopy | mergeOverwrite (dict "name" "mailraft") | toYaml | nindent 6 }}
+  {{- range $pod, $rack := .Values.racks }}
+  {{ $pod }}.rack: {{ quote $rack }}
+  {{- end }}
   start: |
     {{- .Files.Get "start" | nindent 4 }}

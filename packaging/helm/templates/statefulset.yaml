@@ -33,6 +33,12 @@ spec:
           labelSelector:
             matchLabels: {{- include "mailraft.selector" . | nindent 14 }}
   {{- end }}
+  topologySpreadConstraints:
+    - topologyKey: topology.kubernetes.io/zone
+      maxSkew: 1
+      whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" .Values.strictZoneSpread }}
+      labelSelector:
+        matchLabels: {{- include "mailraft.selector" . | nindent 10 }}
   containers:
     - name: mailraft
       image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -42,6 +48,9 @@ spec:
         - name: MAILRAFT_CONFIG_NODE_ID
           valueFrom:
             fieldRef: { fieldPath: metadata.name }
+        - name: POD_ZONE
+          valueFrom:
+            fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
         - { name: NODES_DOMAIN, value: {{ include "mailraft.domain" . }} }
         {{- with .Values.env }}{{ toYaml . | nindent 8 }}{{ end }}
       ports:
