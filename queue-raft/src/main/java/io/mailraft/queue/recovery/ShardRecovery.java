@@ -162,7 +162,11 @@ public final class ShardRecovery {
                 node,
                 replicas
                     .peerService(node)
-                    .status(shard + 1, ReplicaStatusRequest.getDefaultInstance())));
+                    .status(
+                        shard + 1,
+                        ReplicaStatusRequest.newBuilder()
+                            .setLeaving(nodes.leaving().contains(node))
+                            .build())));
     long end = System.nanoTime() + ANSWER_TIMEOUT.toNanos();
     Map<String, ReplicaStatus> answers = new TreeMap<>();
     for (Map.Entry<String, CompletableFuture<ReplicaStatus>> call : calls.entrySet()) {

@@ -213,7 +213,12 @@ public final class ReplicaReads implements ReplicaService {
   public CompletableFuture<ReplicaStatus> status(int group, ReplicaStatusRequest request) {
     RaftGroupHandle replica;
     try {
-      replica = replica(group);
+      replica =
+          request.getLeaving()
+                  && group < groups.size()
+                  && groups.get(group) instanceof ShardGroup placed
+              ? placed.openReplica().orElseGet(() -> replica(group))
+              : replica(group);
     } catch (IllegalArgumentException e) {
       return CompletableFuture.failedFuture(e);
     }

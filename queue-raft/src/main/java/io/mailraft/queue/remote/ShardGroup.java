@@ -132,6 +132,11 @@ public final class ShardGroup implements RaftGroupHandle, AutoCloseable {
     leadership.changed();
   }
 
+  /** Returns the replica of this node if it is open, even if it is not in use. */
+  Optional<RaftGroupHandle> openReplica() {
+    return Optional.of(replica).filter(own -> own.members().isPresent());
+  }
+
   @Override
   public String name() {
     return replica.name();

@@ -319,8 +319,14 @@ public final class MembershipTask {
    * Updates the list for the nodes that have copied or left a shard, or have joined or left all
    * groups.
    */
-  private void finish() throws QueueException {
-    for (Replica old : left()) {
+  private void finish() throws QueueException, InterruptedException {
+    Map<String, Long> indexes = new TreeMap<>();
+    List<Replica> left = left();
+    replicas.groups().forEach(group -> indexes.put(group.name(), group.applied().index()));
+    for (Replica old : left) {
+      if (!awaitReplicas(old.group(), indexes.getOrDefault(old.group(), 0L))) {
+        continue;
+      }
       var _ =
           members.changeList(
               list ->
@@ -348,6 +354,29 @@ public final class MembershipTask {
         LOG.info("node has joined the cluster node={}", name);
       }
     }
+  }
+
+  /**
+   * Waits briefly until all remaining replicas have applied an index. A deleted replica forgets its
+   * vote, so none of them may still count it as a voter.
+   */
+  private boolean awaitReplicas(String group, long index) throws InterruptedException {
+    MemberList list = control.current().members();
+    long end = System.nanoTime() + QUESTION_TIMEOUT.toNanos();
+    for (String node : list.replicas(group)) {
+      while (list.hasReplica(node, group)
+          && replicas
+              .reports()
+              .of(node)
+              .filter(report -> report.getAppliedIndexesOrDefault(group, -1) >= index)
+              .isEmpty()) {
+        if (System.nanoTime() - end >= 0) {
+          return false;
+        }
+        TimeUnit.MILLISECONDS.sleep(50); // The reports are requested periodically.
+      }
+    }
+    return true;
   }
 
   /**

@@ -1,10 +1,11 @@
 package io.mailraft.queue.replica;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import io.mailraft.api.link.AnswerFrame;
 import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.link.HealthQuestion;
 import io.mailraft.api.link.HealthReport;
-import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.RequestQuota;
 import io.mailraft.api.link.RequestSlots;
@@ -705,7 +706,10 @@ public final class NodeReplicas implements AutoCloseable {
       reports.onStopping(question.getStoppingNode(), question.getStopCause());
     }
     HealthReport.Builder report =
-        diskHealth.addTo(faults.report()).toBuilder().putAllSettings(sharedSettings).setRack(rack);
+        diskHealth.addTo(faults.report()).toBuilder()
+            .putAllSettings(sharedSettings)
+            .setNode(self)
+            .setRack(rack);
     storageFailure.fault().ifPresent(report::addFaults);
     report.putSettings(
         SharedSettings.SHARDS, String.valueOf(Math.max(shards.size(), storedShards)));
@@ -736,7 +740,12 @@ public final class NodeReplicas implements AutoCloseable {
     return peer == null
         ? CompletableFuture.failedFuture(new IllegalStateException("no client of node " + node))
         : peer.ask(NodeQuestion.newBuilder().setHealth(HealthQuestion.getDefaultInstance()).build())
-            .thenApply(NodeAnswer::getHealth);
+            .thenApply(
+                answer -> {
+                  String actual = answer.getHealth().getNode();
+                  checkState(actual.equals(node), "node %s has the address of %s", actual, node);
+                  return answer.getHealth();
+                });
   }
 
   CutLinks cutLinks() {

@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Stopwatch;
 import io.mailraft.api.Baseline;
 import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.Record;
@@ -690,7 +691,13 @@ public final class RaftHost implements AutoCloseable {
       for (GroupReplica replica : replicas.values()) {
         long newTerm = terms.getOrDefault(replica.name(), 0L) + 1;
         progress.accept("fetching " + replica.name());
-        while (replica.applied().term() < newTerm) {
+        Stopwatch sinceAnswers = Stopwatch.createStarted();
+        while (replica.applied().term() < newTerm
+            && !members.list().isOutside(settings.node(), replica.name())) {
+          if (sinceAnswers.elapsed().compareTo(MEMBERSHIP_CHECK) > 0) {
+            registration(membership).announce(); // The replica can have moved to another node.
+            sinceAnswers.reset().start();
+          }
           Throwable reason = failure;
           if (reason != null) {
             throw new IOException(reason.getMessage(), reason);
@@ -699,6 +706,7 @@ public final class RaftHost implements AutoCloseable {
         }
         progress.accept(replica.name() + " fetched up to entry " + replica.applied().index());
       }
+      members.save();
       membership.setState(StorageMembership.State.MEMBER);
     } catch (IOException | RuntimeException e) {
       close();
@@ -842,6 +850,9 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private void open(RaftServer to, GroupReplica replica, MemberList list) throws IOException {
+    if (list.version() > 0 && !Files.exists(directory(replica))) {
+      members.save(); // With an older list, the next start would delete the new replica.
+    }
     RatisProperties.setSegments(properties, replicas.size());
     List<RaftPeer> peers = PeerConnections.peers(list.firstMembers(replica.name()));
     RaftClientReply reply =
