@@ -9,6 +9,7 @@ import io.mailraft.queue.recovery.StoppedQueue;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
@@ -47,6 +48,7 @@ final class MoveCommand extends LocalCommand {
       AddressChange.apply(
               Node.settings(config),
               addresses,
+              InstantSource.system(),
               warning -> err.println("mailraft: warning: " + warning))
           .forEach(
               (node, address) ->

@@ -12,6 +12,7 @@ import io.mailraft.queue.replica.NodeReplicas;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -33,7 +34,10 @@ public final class AddressChange {
    *     changed then
    */
   public static Map<String, HostPort> apply(
-      QueueSettings settings, Map<String, HostPort> changed, Consumer<String> warnings)
+      QueueSettings settings,
+      Map<String, HostPort> changed,
+      InstantSource clock,
+      Consumer<String> warnings)
       throws IOException {
     String self = settings.node().id();
     try (CurrentMembers members = NodeReplicas.members(settings)) {
@@ -81,7 +85,7 @@ public final class AddressChange {
                           + ", so each other node accepts this one only after the same command");
                 }
               });
-      members.move(self, changed);
+      members.move(self, changed, clock.millis());
       return after;
     }
   }

@@ -192,12 +192,16 @@ public final class CurrentMembers implements AutoCloseable {
    *
    * @param addresses addresses by the name of a member
    */
-  public synchronized void move(String self, Map<String, HostPort> addresses) throws IOException {
+  public synchronized void move(String self, Map<String, HostPort> addresses, long nowMillis)
+      throws IOException {
     for (Member member : list.present()) {
       HostPort next = addresses.get(member.name());
       if (next != null) {
         moved =
-            moved.with(member.name().equals(self) ? member.with(next) : member.expectedAt(next));
+            moved.with(
+                member.name().equals(self)
+                    ? member.movedTo(next, nowMillis)
+                    : member.expectedAt(next));
       }
     }
     write(file.resolveSibling(MOVED), moved);

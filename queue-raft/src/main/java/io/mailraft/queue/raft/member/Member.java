@@ -12,7 +12,7 @@ import java.util.TreeSet;
  *
  * @param name id of the node in its settings
  * @param address address of its Raft port
- * @param moves number of changes of the address
+ * @param moves grows with each change of the address
  * @param rack failure domain; empty: the node is one of its own
  * @param generation lowest generation of its storage ({@link StorageMembership}). It grows each
  *     time that the name joins, so that the storage of an earlier member is not accepted
@@ -104,6 +104,14 @@ public record Member(
   /** Returns the same member with another address. */
   public Member with(HostPort next) {
     return new Member(name, next, moves + 1, rack, state, generation, replaces, keys);
+  }
+
+  /**
+   * Returns the same member after a move of its stopped node, whose data can lack earlier moves.
+   */
+  Member movedTo(HostPort next, long nowMillis) {
+    return new Member(
+        name, next, Math.max(moves + 1, nowMillis), rack, state, generation, replaces, keys);
   }
 
   /** Returns the same member with an address that only the operator has named so far. */

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,10 @@ public final class StorageHistory {
   /** Whether another node has started since the last write. */
   private volatile boolean hasNewProcess;
 
+  /** Nodes that have a mark which this storage lacks. */
+  private final Set<String> witnesses = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean isStarting = true;
   private int reviews;
   private boolean isOpen;
 
@@ -74,6 +79,7 @@ public final class StorageHistory {
    */
   public synchronized void review() throws IOException {
     reviews++;
+    isStarting = false;
     if (isOpen && !others.isEmpty() && (hasNewProcess || reviews >= REVIEWS_PER_MARK)) {
       List<StorageMark> next = new ArrayList<>(own);
       StorageMark last = next.removeLast();
@@ -105,8 +111,11 @@ public final class StorageHistory {
    * @return false if the caller is an old copy or a clone
    */
   boolean onRequest(String node, StorageMarks marks) {
-    checkOwn(node, marks);
-    return !lacks(marks.getOwnList(), others.get(node));
+    boolean isCurrent = !lacks(marks.getOwnList(), others.get(node));
+    if (isCurrent && knowsBetter(marks)) {
+      onOutdated.accept(node);
+    }
+    return isCurrent;
   }
 
   /**
@@ -128,10 +137,25 @@ public final class StorageHistory {
     }
   }
 
+  /**
+   * Copies of a whole cluster that have run elsewhere contradict the originals, and the originals
+   * contradict them. One such node must not stop the running ones.
+   */
   private void checkOwn(String node, StorageMarks marks) {
-    if (lacks(own, marks.getOthersMap().get(self))) {
+    if (!knowsBetter(marks)) {
+      witnesses.remove(node);
+      return;
+    }
+    witnesses.add(node);
+    if (isStarting
+        || !lacks(marks.getOwnList(), others.get(node))
+        || witnesses.size() > (others.size() + 1) / 2) {
       onOutdated.accept(node);
     }
+  }
+
+  private boolean knowsBetter(StorageMarks marks) {
+    return lacks(own, marks.getOthersMap().get(self));
   }
 
   private static boolean lacks(List<StorageMark> history, @Nullable StorageMark known) {

@@ -78,6 +78,20 @@ class StorageHistoryTest {
   }
 
   @Test
+  void a_copy_from_a_drill_with_all_nodes_stops_no_original() throws IOException {
+    StorageHistory watcher = start("n2", "watcher", 2);
+    meet(start("n1", "original", 1), watcher);
+    run(watcher, 1);
+    StorageHistory drill = start("n1", "copy", 1);
+    meet(drill, start("n2", "other copy", 2));
+
+    assertThat(watcher.onRequest("n1", drill.marks())).isFalse();
+    meet(drill, watcher);
+
+    assertThat(outdated).containsExactly("copy");
+  }
+
+  @Test
   void restarts_and_a_new_storage_are_no_copies() throws IOException {
     StorageHistory watcher = start("n2", "watcher", 2);
     meet(start("n1", "original", 1), watcher);
