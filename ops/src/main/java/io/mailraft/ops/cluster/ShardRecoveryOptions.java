@@ -82,6 +82,9 @@ final class ShardRecoveryOptions {
             PlanShardRecoveryRequest.newBuilder().setShard(shard).build());
     command.output(plan, out -> print(plan, out));
     command.out().flush();
+    if (!givesUp && plan.getRecordFailed()) {
+      return unchanged(command, "run: mailraft shards --skip-record " + shard, ExitStatus.FAILED);
+    }
     if (givesUp != plan.getSource().isEmpty()) {
       return unchanged(
           command,
@@ -110,7 +113,11 @@ final class ShardRecoveryOptions {
         group ->
             group.getName().equals(shard)
                 && group.getReplicasList().containsAll(done.getReplicasList()),
-        shard + " works again. Remove each lost node with: mailraft node remove NAME",
+        shard
+            + " works again."
+            + (done.getRecordFailed()
+                ? ""
+                : " Remove each lost node with: mailraft node remove NAME"),
         "the recovery continues; see \"mailraft shards\", and the log of node "
             + done.getReplicas(0)
             + ". Replicas are copied only while all shards have a leader");
@@ -189,6 +196,19 @@ final class ShardRecoveryOptions {
             + HexFormat.of()
                 .toHexDigits((byte) Integer.parseInt(shard.substring(shard.indexOf('-') + 1)))
             + ")";
+    if (plan.getRecordFailed()) {
+      out.println(
+          "A record has stopped "
+              + shard
+              + ". \"mailraft shards --skip-record "
+              + shard
+              + "\" keeps its mail.");
+      out.println(
+          "LOST with --give-up: all its mail "
+              + ids
+              + ". First save it with \"mailraft backup --data-dir\".");
+      return;
+    }
     out.println(
         shard + " has no majority. Missing replicas: " + String.join(", ", plan.getMissingList()));
     if (plan.getSource().isEmpty()) {

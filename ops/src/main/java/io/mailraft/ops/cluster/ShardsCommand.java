@@ -28,8 +28,8 @@ import picocli.CommandLine.Option;
       "Shows the shards, among which the queue is divided, or increases their number. Nodes open new"
           + " shards while they run, and store new mail in them. The number can never be reduced.",
       "Each shard has replicas on several nodes. The other nodes use its mail through them. If most replicas of a shard are lost, --recover continues it with a remaining one.",
-      "Exit status: 0 if the cluster has this number of shards or replicas, and all are in use, or if the shard is recovered; 1 if"
-          + " not; 2 if the command line is wrong, or a recovery lacks --reason or --yes; 3 if the node selected by --server"
+      "Exit status: 0 if the cluster has this number of shards or replicas, and all are in use, or if the shard works again; 1 if"
+          + " not; 2 if the command line is wrong, or a recovery or skip lacks --reason or --yes; 3 if the node selected by --server"
           + " cannot be reached."
     })
 public final class ShardsCommand extends AdminCommand implements Callable<Integer> {

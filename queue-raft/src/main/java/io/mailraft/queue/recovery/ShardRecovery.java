@@ -68,6 +68,11 @@ public final class ShardRecovery {
   private ShardRecoveryPlan plan(String group, MemberList list)
       throws QueueException, InterruptedException {
     int shard = checkOut(group);
+    ShardRecoveryPlan.Builder plan = ShardRecoveryPlan.newBuilder().setShard(group);
+    if (!replicas.reports().failedRecords(group).isEmpty()) {
+      // Any source would stop at the same record.
+      return withReplicas(plan.setRecordFailed(true).addAllMissing(list.replicas(group)), list);
+    }
     ReplicaPlacement.Nodes nodes =
         list.placement()
             .nodes(group)
@@ -85,7 +90,6 @@ public final class ShardRecovery {
                 Map.Entry.comparingByValue(
                     Comparator.comparingLong(ReplicaStatus::getLogTerm)
                         .thenComparingLong(ReplicaStatus::getLogIndex)));
-    ShardRecoveryPlan.Builder plan = ShardRecoveryPlan.newBuilder().setShard(group);
     nodes.complete().stream().filter(node -> !answers.containsKey(node)).forEach(plan::addMissing);
     if (newest.isPresent()) {
       ReplicaStatus source = newest.get().getValue();
@@ -102,7 +106,12 @@ public final class ShardRecovery {
                               + zone.getHeld())
                   .sum());
     }
-    Optional<String> sourceNode = newest.map(Map.Entry::getKey);
+    return withReplicas(plan, list);
+  }
+
+  private ShardRecoveryPlan withReplicas(ShardRecoveryPlan.Builder plan, MemberList list)
+      throws QueueException {
+    Optional<String> sourceNode = Optional.of(plan.getSource()).filter(node -> !node.isEmpty());
     plan.addAllReplicas(list.placement().forRecovery(sourceNode, candidates(list, sourceNode)));
     if (plan.getReplicasCount() == 0) {
       throw refusal("no active node holds a lease; see \"mailraft status\"");
@@ -124,14 +133,6 @@ public final class ShardRecovery {
   /** Returns the number of a shard that is out, in a cluster with a majority. */
   private int checkOut(String group) throws QueueException {
     int shard = number(group);
-    if (!replicas.reports().failedRecords(group).isEmpty()) {
-      throw refusal(
-          "a record has stopped replicas of "
-              + group
-              + "; run \"mailraft shards --skip-record "
-              + group
-              + "\"");
-    }
     if (replicas.groups().getFirst().leader().isEmpty()) {
       throw refusal(
           "the cluster has no majority; start the missing nodes. If most disks are lost, stop all nodes and run \"mailraft node recover\"");
@@ -262,8 +263,11 @@ public final class ShardRecovery {
               }
               long firstIndex =
                   RaftRecovery.nextIndex(replicas.groups().getFirst().applied().index(), list);
-              return list.withRecovered(
-                  group, new RecoveredShard(firstIndex, first, storage, source.isEmpty()), copying);
+              return list.withNamedReplicas(ShardFactory.groups(replicas.shards().size()))
+                  .withRecovered(
+                      group,
+                      new RecoveredShard(firstIndex, first, storage, source.isEmpty()),
+                      copying);
             });
     return plan;
   }
@@ -339,7 +343,7 @@ public final class ShardRecovery {
     if (failed.getKind().isEmpty()) {
       throw refusal(
           failure
-              + ". No single record causes this. Restart the named nodes; if the error returns, save the mail with \"mailraft backup --data-dir\"");
+              + ". No single record causes this. Restart the named nodes; if the error returns, save the mail with \"mailraft backup --data-dir\", and use --give-up");
     }
     if (2 * stopped.size() < list.replicas(group).size() && !replicas.availability().isOut(shard)) {
       throw refusal(failure + ". The other replicas may still apply it; try again in ten seconds");

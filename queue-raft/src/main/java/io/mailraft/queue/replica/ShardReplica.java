@@ -1,6 +1,7 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.api.link.FailedRecord;
+import io.mailraft.api.log.SkippedRecord;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.host.RaftHost;
 import io.mailraft.queue.raft.member.CurrentMembers;
@@ -66,7 +67,9 @@ final class ShardReplica {
    */
   boolean prepare() {
     MemberList list = members.list();
-    replaceIfSuperseded();
+    if (group.isSuperseded()) {
+      replace();
+    }
     if (list.version() > 0 && list.isOutside(self, name)) {
       delete();
     }
@@ -99,7 +102,7 @@ final class ShardReplica {
     MemberList list = members.list();
     if (group.isSuperseded()) {
       group.useRemote();
-      replaceIfSuperseded();
+      replace();
     }
     reviewFailure(list);
     if (isSurplus(list)) {
@@ -114,8 +117,11 @@ final class ShardReplica {
       group.useRemote();
       group.replace(host.closeReplica(ShardFactory.group(shard)));
     }
-    if (failed.map(FailedRecord::getPlace).filter(list.skipped()::contains).isPresent()
-        && host.open(name)) {
+    Optional<SkippedRecord> skipped =
+        failed.map(FailedRecord::getPlace).filter(list.skipped()::contains);
+    if (skipped.filter(record -> record.getIndex() < list.firstIndex(name)).isPresent()) {
+      replace();
+    } else if (skipped.isPresent() && host.open(name)) {
       LOG.warn("replica continues without a skipped record group={}", name);
       failed = Optional.empty();
       if (list.hasReplica(self, name)) {
@@ -134,30 +140,30 @@ final class ShardReplica {
   /** A node that was down during a skip can have a version that applies the record (I8). */
   private boolean hasMissedSkip(MemberList list) {
     long applied = host.group(name).applied().index();
-    return list.skipped().stream()
-            .filter(
-                record ->
-                    record.getGroup().equals(name)
-                        && record.getIndex() >= list.firstIndex(name)
-                        && record.getIndex() <= applied)
-            .count()
-        > shard.skippedRecords();
+    List<Long> indexes =
+        list.skipped().stream()
+            .filter(record -> record.getGroup().equals(name))
+            .map(SkippedRecord::getIndex)
+            .filter(index -> index >= list.firstIndex(name) && index <= applied)
+            .toList();
+    return indexes.stream()
+        .anyMatch(index -> Collections.frequency(indexes, index) > shard.skippedRecords(index));
   }
 
-  private void replaceIfSuperseded() {
-    if (group.isSuperseded()) {
-      MemberList list = members.list();
-      long firstIndex = list.firstIndex(name);
-      failed = Optional.empty();
-      try (Shard scratch = factory.idle().create(shard.number())) {
-        group.replace(
-            host.replace(
-                ShardFactory.group(shard),
-                ShardFactory.group(scratch),
-                Shard.eventsLostBefore(firstIndex),
-                list),
-            firstIndex);
-      }
+  /** Follows the recovery of the shard. */
+  private void replace() {
+    MemberList list = members.list();
+    long firstIndex = list.firstIndex(name);
+    failed = Optional.empty();
+    try (Shard scratch = factory.idle().create(shard.number())) {
+      group.replace(
+          host.replace(
+              ShardFactory.group(shard),
+              ShardFactory.group(scratch),
+              Shard.eventsLostBefore(firstIndex),
+              list,
+              record -> failed = Optional.of(record)),
+          firstIndex);
     }
   }
 

@@ -342,9 +342,9 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     return MessageTable.hasRows(group().view());
   }
 
-  /** Returns the number of records that this replica has skipped. */
-  public int skippedRecords() {
-    return stateMachine.skippedRecords();
+  /** Returns the number of records that this replica has skipped in a log entry. */
+  public long skippedRecords(long index) {
+    return stateMachine.skippedRecords(index);
   }
 
   /** Returns the number of deliveries that are held as poison; 0 if this node has no replica. */

@@ -135,8 +135,8 @@ final class ShardStateMachine implements ReplicatedState {
     return true;
   }
 
-  int skippedRecords() {
-    return skipped.count();
+  long skippedRecords(long index) {
+    return skipped.count(index);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.mailraft.system.recovery;
 
 import static io.mailraft.system.cluster.ClusterRun.TIMEOUT;
 import static io.mailraft.system.cluster.CommandResult.expect;
+import static io.mailraft.system.cluster.CommandResult.expectLocal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.harness.InTier;
@@ -55,10 +56,9 @@ class FailedRecordTest {
         .contains("shard-0 works again");
   }
 
-  @Test
-  void i8_the_nodes_continue_and_all_replicas_skip_the_same_record() throws Exception {
+  private ClusterRun start() throws Exception {
     String agent = SeededBugAgent.option(SeededBug.FAIL_IN_APPLY, directory);
-    try (ClusterRun run =
+    ClusterRun run =
         ClusterRun.start(
             "failed-record",
             3,
@@ -69,8 +69,56 @@ class FailedRecordTest {
                         agent,
                         "-Dmailraft.failingStart=start@example.net",
                         "-Dmailraft.failingEnd=end@example.net")
-                    .withSettings(ClusterRun.QUICK_RETRY + "queue: { submitTimeout: 5s }\n"))) {
-      run.cluster.allowFatalErrors();
+                    .withSettings(ClusterRun.QUICK_RETRY + "queue: { submitTimeout: 5s }\n"));
+    run.cluster.allowFatalErrors();
+    return run;
+  }
+
+  @Test
+  @InTier(Tier.MEMBERS)
+  void a_stopped_shard_survives_a_restart_and_can_be_saved_and_given_up() throws Exception {
+    try (ClusterRun run = start()) {
+      NodeProcess node = run.leader();
+      run.accepted(node, to("end@example.net", 0));
+      awaitPlan(node);
+      for (NodeProcess each : run.cluster.nodes()) {
+        each.kill();
+      }
+
+      assertThat(
+              expectLocal(
+                  1,
+                  node,
+                  "backup",
+                  directory.toString(),
+                  "--data-dir",
+                  node.dataDirectory().toString(),
+                  "-c",
+                  node.configFile().toString()))
+          .contains("shard-0 cannot apply record", "1 messages");
+
+      for (NodeProcess each : run.cluster.nodes()) {
+        each.start();
+      }
+      awaitPlan(node);
+      Await.until(
+          TIMEOUT,
+          "the shard is out",
+          () ->
+              CommandResult.of(node, "shards", "--recover", "shard-0")
+                  .text()
+                  .contains("run: mailraft shards --skip-record"));
+      expect(0, node, "shards", "--give-up", "shard-0", "--reason", "test", "--yes");
+      run.cluster.startAll(TIMEOUT);
+      run.accepted(node, to("other@example.net", 1));
+      run.settle();
+      run.assertReplicasEqual();
+    }
+  }
+
+  @Test
+  void i8_the_nodes_continue_and_all_replicas_skip_the_same_record() throws Exception {
+    try (ClusterRun run = start()) {
       NodeProcess node = run.leader();
       assertThat(expect(1, node, "shards", "--skip-record", "shard-0")).contains("no record stops");
       try (LoadClient load = run.load(200, 1);
@@ -87,7 +135,7 @@ class FailedRecordTest {
         assertThat(Files.readString(node.errorLog()))
             .containsPattern(
                 "shard-0 cannot apply record \\d+ of entry \\d+ \\(message [0-9a-f]{18}\\)");
-        assertThat(expect(1, node, "shards", "--give-up", "shard-0")).contains("--skip-record");
+
         skip(node);
         assertThat(load.await(TIMEOUT)).isZero();
       }

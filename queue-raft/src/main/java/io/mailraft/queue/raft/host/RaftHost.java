@@ -64,6 +64,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -131,6 +132,13 @@ public final class RaftHost implements AutoCloseable {
   private final RaftPortConnections connections;
   private final List<Consumer<Throwable>> listeners = new ArrayList<>();
   private final RaftMaintenance maintenance;
+
+  /**
+   * Terms of the replicas that are closed after a failed record. A rejoin must wait for these
+   * shards.
+   */
+  private final Map<String, Long> closedTerms = new ConcurrentHashMap<>();
+
   private final StorageHistory history;
   private final PeriodicTasks historyTask;
 
@@ -274,16 +282,21 @@ public final class RaftHost implements AutoCloseable {
    * @param scratch the same group with a state machine that nothing else uses
    * @param lost first record of a shard that is given up
    * @param list members with the recovery
+   * @param onFailedRecord called if the old log cannot be applied; repeat the call after a skip
    * @return the new replica. After an error, the listeners of {@link #onBroken} get it
    */
   public synchronized RaftGroupHandle replace(
-      GroupSpec group, GroupSpec scratch, Record lost, MemberList list) {
+      GroupSpec group,
+      GroupSpec scratch,
+      Record lost,
+      MemberList list,
+      Consumer<FailedRecord> onFailedRecord) {
     return reset(
         group,
         list,
         membership ->
             new ShardReplacement(settings, membership, list, group.name())
-                .run(scratch, lost, memory));
+                .run(scratch, lost, memory, onFailedRecord));
   }
 
   /**
@@ -332,6 +345,8 @@ public final class RaftHost implements AutoCloseable {
     if (closed || raftServer == null || membership == null) {
       return old;
     }
+    // Before the replica leaves the open ones, and again when its term cannot grow any more.
+    rememberTerm(old);
     GroupReplica next = put(group, list);
     old.prepareClose();
     try {
@@ -345,12 +360,19 @@ public final class RaftHost implements AutoCloseable {
         }
       }
       old.close();
+      rememberTerm(old);
       members.save();
       change.run(membership);
     } catch (IOException | RuntimeException e) {
       onFailed(StartupErrors.describe(settings, e));
     }
     return next;
+  }
+
+  private void rememberTerm(GroupReplica closing) {
+    closedTerms.compute(
+        closing.name(),
+        (_, _) -> closing.machine().failedRecord().isPresent() ? closing.term() : null);
   }
 
   /**
@@ -844,7 +866,7 @@ public final class RaftHost implements AutoCloseable {
     if (storage == null) {
       return Optional.empty();
     }
-    Map<String, Long> terms = new TreeMap<>();
+    Map<String, Long> terms = new TreeMap<>(closedTerms);
     opened().forEach(replica -> terms.put(replica.name(), replica.term()));
     return Optional.of(terms);
   }

@@ -1,7 +1,9 @@
 package io.mailraft.queue.raft.host;
 
+import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.MemberList;
@@ -15,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +54,9 @@ final class ShardReplacement {
    * @param scratch the shard with a state machine that nothing else uses
    * @param lost first record of a shard that is given up
    */
-  void run(GroupSpec scratch, Record lost, RocksMemory memory) throws IOException {
+  void run(
+      GroupSpec scratch, Record lost, RocksMemory memory, Consumer<FailedRecord> onFailedRecord)
+      throws IOException {
     Path present = GroupDirectories.present(settings, list, group);
     List<Path> superseded = GroupDirectories.superseded(settings, list, group);
     // If the storage lists the group without an old replica, the new one existed and was deleted.
@@ -64,6 +69,10 @@ final class ShardReplacement {
     if (creates) {
       try {
         create(present, superseded, scratch, lost, memory);
+      } catch (FailedRecordException e) {
+        LOG.error("cannot recover a shard; see \"mailraft shards --skip-record {}\"", group, e);
+        onFailedRecord.accept(e.record());
+        return;
       } catch (IOException | StoreException | ApplyException e) {
         // The node continues, because the other groups can need it for their majority.
         LOG.error(

@@ -94,6 +94,13 @@ public record MemberList(
     return with(new ReplicaPlacement(placement.replicas(), Map.of()));
   }
 
+  /** Returns this list with the nodes of each shard, also if all members have all shards. */
+  public MemberList withNamedReplicas(Collection<String> groups) {
+    Map<String, ReplicaPlacement.Nodes> named = new LinkedHashMap<>(placement.shards());
+    groups.forEach(group -> named.putIfAbsent(group, ReplicaPlacement.everywhere(all.values())));
+    return with(new ReplicaPlacement(placement.replicas(), named));
+  }
+
   /** Returns this list with another placement. */
   MemberList with(ReplicaPlacement next) {
     return new MemberList(version, all, shards, addition, next, recoveries, skipped);

@@ -231,7 +231,7 @@ public record ReplicaPlacement(int replicas, Map<String, Nodes> shards) {
   }
 
   /** Returns the nodes of a shard of which each member has a replica. */
-  private static Nodes everywhere(Collection<Member> members) {
+  static Nodes everywhere(Collection<Member> members) {
     Set<String> complete = new TreeSet<>();
     Set<String> copying = new TreeSet<>();
     for (Member member : members) {

@@ -27,13 +27,14 @@ public final class SkippedRecords {
     row = next;
   }
 
-  public int count() {
-    return row.getSkippedCount();
+  /** Returns the number of skipped records in a log entry. */
+  public long count(long index) {
+    return row.getSkippedList().stream().filter(record -> record.getIndex() == index).count();
   }
 
   /** Returns whether a record of a message was skipped at a log index or later. */
   public boolean concern(ByteString id, long fromIndex) {
-    return count() > 0
+    return row.getSkippedCount() > 0
         && !id.isEmpty()
         && row.getSkippedList().stream()
             .anyMatch(record -> record.getId().equals(id) && record.getIndex() >= fromIndex);
