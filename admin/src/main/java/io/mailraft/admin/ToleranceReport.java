@@ -79,7 +79,13 @@ final class ToleranceReport {
         status.getNodesList().stream().anyMatch(node -> !node.getRack().isEmpty());
     for (Map.Entry<String, Set<String>> domain : domains.entrySet()) {
       List<String> stopped = new ArrayList<>(stoppedGroups(domain.getValue()));
-      stopped.addAll(zones(domain.getValue()::containsAll, "all sources of zone "));
+      if (stopped.contains("control")) {
+        stopped = new ArrayList<>(List.of("the whole cluster"));
+      }
+      stopped.addAll(
+          zones(
+              servers -> !servers.isEmpty() && domain.getValue().containsAll(servers),
+              "all sources of zone "));
       survivesRacks &= stopped.isEmpty();
       // Without a spare node, the summary says enough about single nodes.
       if (!stopped.isEmpty() && (spare > 0 || domain.getKey().startsWith("rack "))) {
@@ -122,12 +128,12 @@ final class ToleranceReport {
         .toList();
   }
 
-  /** Returns the served zones whose nodes match, each after a prefix. */
+  /** Returns the zones whose nodes match, each after a prefix. Omits suspended and removed ones. */
   private List<String> zones(Predicate<List<String>> matches, String prefix) {
     return status.getZonesList().stream()
         .filter(
             zone ->
-                zone.getServersCount() > 0
+                (zone.getServersCount() > 0 || zone.getUnserved())
                     && matches.test(
                         zone.getServersList().stream().map(ZoneServer::getNode).toList()))
         .map(zone -> prefix + zone.getName())

@@ -32,7 +32,8 @@ class ToleranceReportTest {
           aabbcc | f.f.f. | xxxxxx | Survives the loss of any one node or rack
           aabbcc | fffff. | xxxxxx | Survives the loss of any 2 nodes or any one rack
           aabbcc | fff... | ....xx | Survives the loss of any one node; The loss of rack a would stop shard-0; The loss of rack c would stop all sources of zone bulk
-          aabc   | f.ff   | xxxx   | Survives the loss of any one node; The loss of rack a would stop control
+          aabc   | f.ff   | xxxx   | Survives the loss of any one node; The loss of rack a would stop the whole cluster
+          ...    | fff    | ...    | Survives the loss of any one node, except for the mail of zone bulk
           """)
   void the_report_names_what_a_loss_would_stop(
       String racks, String shard, String pool, String expected) {
@@ -41,7 +42,8 @@ class ToleranceReportTest {
     StatusResponse.Builder status = StatusResponse.newBuilder();
     status.addGroupsBuilder().setName("control");
     status.addGroupsBuilder().setName("shard-0");
-    ZoneStatus.Builder zone = status.addZonesBuilder().setName("bulk");
+    ZoneStatus.Builder zone =
+        status.addZonesBuilder().setName("bulk").setUnserved(!pool.contains("x"));
     for (int i = 0; i < racks.length(); i++) {
       NodeStatus.Builder node =
           status
