@@ -10,6 +10,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 
@@ -34,7 +35,7 @@ final class ReadDataCommand extends LocalCommand {
           new BackupContent(
               config,
               Version.text(),
-              System.currentTimeMillis(),
+              InstantSource.system().millis(),
               key(config.secretsKeyFile(), err),
               part -> {
                 part.writeTo(out);
@@ -43,8 +44,7 @@ final class ReadDataCommand extends LocalCommand {
                 }
               });
       content.end(
-          new StoppedBackup(Node.settings(config), problem -> err.println("cannot read " + problem))
-              .write(content.header(), content));
+          new StoppedBackup(Node.settings(config), err::println).write(content.header(), content));
     }
     return OK;
   }

@@ -9,10 +9,14 @@ import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Writes the mail of a backup as files. */
@@ -33,6 +37,14 @@ public final class ExportCommand extends BaseCommand implements Callable<Integer
   @Parameters(index = "1", paramLabel = "DIR", description = "New or empty directory.")
   private Path directory = Path.of("");
 
+  @Option(
+      names = "--shard",
+      paramLabel = "SHARD",
+      split = ",",
+      description =
+          "Only the mail of these shards, like shard-0,shard-2. For backups of several stopped nodes.")
+  private List<String> shards = new ArrayList<>();
+
   @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
 
   @Override
@@ -48,8 +60,19 @@ public final class ExportCommand extends BaseCommand implements Callable<Integer
       if (!backup.header().getQueue()) {
         throw new IOException(file + " has no mail, because it was written without --queue");
       }
+      List<String> known =
+          IntStream.range(0, backup.header().getShards())
+              .mapToObj(number -> "shard-" + number)
+              .toList();
+      if (!known.containsAll(shards)) {
+        throw invalid("--shard: the shards are " + String.join(", ", known));
+      }
       PrivateFiles.createDirectories(directory);
-      try (MessageFiles files = new MessageFiles(directory, Instant.now())) {
+      try (MessageFiles files =
+          new MessageFiles(
+              directory,
+              InstantSource.system().instant(),
+              shard -> shards.isEmpty() || shards.contains(shard))) {
         backup.read(
             batch -> {
               for (BackupRecord record : batch) {

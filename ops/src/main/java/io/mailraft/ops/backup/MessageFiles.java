@@ -21,6 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -33,12 +34,15 @@ final class MessageFiles implements AutoCloseable {
   private final Path directory;
   private final Path partial;
   private final Instant now;
+  private final Predicate<String> shards;
   private final Map<Path, Integer> counts = new TreeMap<>();
 
   /**
    * @param now decides which mail is scheduled or expired
+   * @param shards selects shards by their names
    */
-  MessageFiles(Path directory, Instant now) {
+  MessageFiles(Path directory, Instant now, Predicate<String> shards) {
+    this.shards = shards;
     this.directory = directory;
     this.partial = directory.resolve(".partial");
     this.now = now;
@@ -69,6 +73,9 @@ final class MessageFiles implements AutoCloseable {
 
   private void write(StoreMessage message) throws IOException {
     String id = HexFormat.of().formatHex(message.getId().toByteArray());
+    if (!shards.test("shard-" + HexFormat.fromHexDigits(id, id.length() - 2, id.length()))) {
+      return;
+    }
     if (message.getChunks() == 0) {
       append(message.getBody(), message.getCompressed(), true);
     }
@@ -105,18 +112,29 @@ final class MessageFiles implements AutoCloseable {
         JSON.createObjectNode()
             .put("from", envelope.getSender())
             .put("accepted", Instant.ofEpochMilli(envelope.getAcceptedMillis()).toString());
+    putText(json, "ret", envelope.getReturned());
+    putText(json, "envid", envelope.getEnvelopeId());
+    putTime(json, "deliverBy", envelope.getDeliverByMillis());
     ArrayNode to = json.putArray("to");
     for (Recipient recipient : recipients) {
       ObjectNode item =
           to.addObject().put("address", recipient.getAddress()).put("zone", recipient.getZone());
-      if (recipient.getSendAtMillis() > 0) {
-        item.put("sendAt", Instant.ofEpochMilli(recipient.getSendAtMillis()).toString());
-      }
-      if (!recipient.getHeld().isEmpty()) {
-        item.put("reason", recipient.getHeld());
-      }
+      putText(item, "notify", recipient.getNotify());
+      putText(item, "orcpt", recipient.getOriginal());
+      putTime(item, "sendAt", recipient.getSendAtMillis());
+      putText(item, "reason", recipient.getHeld());
     }
     return json;
+  }
+
+  private static void putText(ObjectNode json, String name, String text) {
+    if (!text.isEmpty()) {
+      json.put(name, text);
+    }
+  }
+
+  private static void putTime(ObjectNode json, String name, long millis) {
+    putText(json, name, millis == 0 ? "" : Instant.ofEpochMilli(millis).toString());
   }
 
   /** Returns the number of messages in each directory. */

@@ -48,17 +48,17 @@ public final class StoppedBackup {
 
   private final QueueSettings settings;
   private final Path directory;
-  private final Consumer<String> problems;
+  private final Consumer<String> lines;
   private final BackupEnd.Builder end = BackupEnd.newBuilder();
   private MemberList members = MemberList.NONE;
 
   /**
-   * @param problems gets a line for each part that cannot be read
+   * @param lines gets the time of the data of each shard, and each part that cannot be read
    */
-  public StoppedBackup(QueueSettings settings, Consumer<String> problems) {
+  public StoppedBackup(QueueSettings settings, Consumer<String> lines) {
     this.settings = settings;
     this.directory = NodeReplicas.directory(settings);
-    this.problems = problems;
+    this.lines = lines;
   }
 
   /**
@@ -98,9 +98,6 @@ public final class StoppedBackup {
               "it has the data of a stopped node, as of "
                   + Instant.ofEpochMilli(rows.applied().stampMillis()));
       output.begin();
-      if (rows.applied().index() < 0) {
-        report("control: this node has no data of it");
-      }
       read(replica, () -> BackupWriter.writeEntries(rows, output, end))
           .ifPresent(error -> report("control: accounts, keys and other entries: " + error));
       read(replica, () -> BackupWriter.writeDocuments(new DocumentHistory(rows), output, end))
@@ -145,7 +142,7 @@ public final class StoppedBackup {
 
   private void report(String problem) {
     end.setUnreadable(end.getUnreadable() + 1);
-    problems.accept(problem);
+    lines.accept("cannot read " + problem);
   }
 
   private interface Read {
@@ -189,13 +186,23 @@ public final class StoppedBackup {
       return;
     }
     try (SalvagedReplica replica = open(found.get(), group)) {
-      long problemsBefore = end.getUnreadable();
+
       MessageCopy copy = new MessageCopy(shard, replica, output);
-      long[] written = copy.write(replica.read(), _ -> true);
-      if (end.getUnreadable() > problemsBefore || !copy.unreadable.isEmpty()) {
+      Store rows = replica.read();
+      lines.accept(
+          group.name() + ": data as of " + Instant.ofEpochMilli(rows.applied().stampMillis()));
+      long[] written = copy.write(rows, _ -> true);
+      boolean lacksIds = copy.isListDamaged || !replica.isLogApplied();
+      if (lacksIds || !copy.unreadable.isEmpty()) {
         // The log has a second copy of recent mail.
         Arrays.sort(written);
-        var _ = copy.write(replica.readLog(), id -> Arrays.binarySearch(written, id.stem()) < 0);
+        var _ =
+            copy.write(
+                replica.readLog(),
+                id ->
+                    lacksIds
+                        ? Arrays.binarySearch(written, id.stem()) < 0
+                        : copy.unreadable.containsKey(id));
       }
       copy.unreadable.forEach(
           (id, error) -> report(group.name() + ": message " + id + ": " + error));
@@ -208,6 +215,7 @@ public final class StoppedBackup {
     private final SalvagedReplica replica;
     private final BackupWriter.Output output;
     private final Map<MessageId, String> unreadable = new TreeMap<>();
+    private boolean isListDamaged;
 
     MessageCopy(Shard shard, SalvagedReplica replica, BackupWriter.Output output) {
       this.shard = shard;
@@ -244,6 +252,7 @@ public final class StoppedBackup {
       if (page.isPresent()) {
         return page.get();
       }
+      isListDamaged = true;
       long damaged = after;
       long readable = Long.MAX_VALUE;
       // The step doubles until a read succeeds. The rest is a bisection.

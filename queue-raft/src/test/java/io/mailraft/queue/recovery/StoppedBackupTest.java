@@ -25,24 +25,27 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups from the damaged files of a stopped node. */
 @InTier(Tier.CLUSTER)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class StoppedBackupTest {
   private static final int MESSAGES = 300;
 
-  @TempDir static Path directory;
-  private static QueueSettings settings;
-  private static Path replica;
-  private static final Map<Path, ByteString> ORIGINAL = new HashMap<>();
+  private Path directory;
+  private QueueSettings settings;
+  private Path replica;
+  private final Map<Path, ByteString> original = new HashMap<>();
 
   private final List<String> problems = new ArrayList<>();
 
   @BeforeAll
-  static void fillQueue() throws Exception {
+  void fillQueue(@TempDir Path temporary) throws Exception {
+    directory = temporary;
     try (QueueCluster cluster = new QueueCluster(directory, 1, 1).startAll()) {
       for (int i = 0; i < MESSAGES; i++) {
         QueueCluster.submit(
@@ -57,10 +60,10 @@ class StoppedBackupTest {
                 "shard-0",
                 MemberList.NONE)
             .orElseThrow();
-    ORIGINAL.putAll(files());
+    original.putAll(files());
   }
 
-  private static Map<Path, ByteString> files() throws IOException {
+  private Map<Path, ByteString> files() throws IOException {
     Map<Path, ByteString> files = new HashMap<>();
     try (Stream<Path> all = Files.walk(directory)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -72,14 +75,14 @@ class StoppedBackupTest {
 
   @BeforeEach
   void repair() throws IOException {
-    for (Map.Entry<Path, ByteString> file : ORIGINAL.entrySet()) {
+    for (Map.Entry<Path, ByteString> file : original.entrySet()) {
       Files.write(file.getKey(), file.getValue().toByteArray());
     }
   }
 
-  private static List<Path> named(String part) {
+  private List<Path> named(String part) {
     List<Path> found =
-        ORIGINAL.keySet().stream()
+        original.keySet().stream()
             .filter(
                 file -> file.startsWith(replica) && file.getFileName().toString().contains(part))
             .toList();
@@ -93,7 +96,7 @@ class StoppedBackupTest {
     Files.write(file, bytes);
   }
 
-  private static void delete(String part) throws IOException {
+  private void delete(String part) throws IOException {
     for (Path file : named(part)) {
       Files.delete(file);
     }
@@ -121,6 +124,7 @@ class StoppedBackupTest {
                     }
                   }
                 });
+    problems.removeIf(line -> !line.startsWith("cannot read "));
     assertThat(files()).isEqualTo(before);
     assertThat(end.getUnreadable()).isEqualTo(problems.size());
     assertThat(end.getDocuments()).isOne();
@@ -143,6 +147,14 @@ class StoppedBackupTest {
     assertThat(problems).isEmpty();
   }
 
+  @Test
+  void a_replica_without_files_is_reported() throws Exception {
+    delete("");
+
+    assertThat(backup()).isZero();
+    assertThat(problems).singleElement().asString().contains("has no readable data");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {".sst", ".blob", "MANIFEST", "CURRENT", "log_"})
   void the_log_and_the_database_replace_each_other(String lost) throws Exception {
@@ -157,7 +169,7 @@ class StoppedBackupTest {
     damage(named(".blob").getFirst());
 
     assertThat(backup()).isEqualTo(MESSAGES - 1);
-    assertThat(problems).filteredOn(problem -> problem.startsWith("shard-0: message ")).hasSize(1);
+    assertThat(problems).filteredOn(problem -> problem.contains("shard-0: message ")).hasSize(1);
   }
 
   @Test

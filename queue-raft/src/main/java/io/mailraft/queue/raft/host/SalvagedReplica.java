@@ -15,6 +15,7 @@ import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ public final class SalvagedReplica implements AutoCloseable {
   private final RocksMemory memory = new RocksMemory(RocksMemory.DEFAULT_BYTES);
   private @Nullable RocksStore store;
   private long lastIndex;
+  private boolean isLogApplied;
 
   /**
    * @param replica result of {@link #find}
@@ -75,7 +77,11 @@ public final class SalvagedReplica implements AutoCloseable {
    */
   public Store read() throws IOException {
     List<Path> sources = new ArrayList<>(List.of(replica.resolve("db")));
-    sources.addAll(DurableFiles.list(replica.resolve("sm")));
+    try {
+      sources.addAll(DurableFiles.list(replica.resolve("sm")));
+    } catch (IOException | UncheckedIOException e) {
+      problems.accept("the snapshots: " + e);
+    }
     List<Path> newest = List.of();
     long newestIndex = -1;
     for (Path source : sources) {
@@ -86,11 +92,20 @@ public final class SalvagedReplica implements AutoCloseable {
           newest = files;
           newestIndex = index;
         }
-      } catch (IOException | StoreException e) {
+      } catch (IOException | UncheckedIOException | StoreException e) {
         problems.accept(source + ": " + describe(e));
       }
     }
-    return applyLog(open(newest), problems);
+    Store rows = applyLog(open(newest), problems);
+    if (lastIndex < 0) {
+      problems.accept(replica + " has no readable data");
+    }
+    return rows;
+  }
+
+  /** Returns false if {@link #read} has ended before the end of the log. */
+  public boolean isLogApplied() {
+    return isLogApplied;
   }
 
   /** Returns what the log alone contains. Reports no problems. Closes the previous result. */
@@ -141,6 +156,7 @@ public final class SalvagedReplica implements AutoCloseable {
             lastIndex = logged.getIndex();
           },
           report);
+      isLogApplied = true;
       reportGap(new CommittedIndexFile(replica).index(), report);
     } catch (IOException | RuntimeException e) {
       report.accept("the log after entry " + lastIndex + " cannot be applied: " + describe(e));
