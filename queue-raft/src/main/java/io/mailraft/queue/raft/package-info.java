@@ -40,8 +40,8 @@
  *
  * A replica stops if it cannot apply an entry, write its log or replace its database. It then fails
  * all waiting futures, takes no more snapshots, keeps its files and calls {@link
- * io.mailraft.queue.raft.host.RaftHost#onBroken}. Ratis is prevented from ending the process
- * itself. If leadership is lost, every proposal fails with {@link
+ * io.mailraft.queue.raft.host.RaftHost#onBroken}, unless a record of a shard has failed. Ratis is
+ * prevented from ending the process itself. If leadership is lost, every proposal fails with {@link
  * io.mailraft.queue.raft.NotLeaderException}; its record may or may not be applied. The next start
  * repairs what a crash left of a snapshot or of a replaced database ({@code GroupStorage}, {@code
  * ReplicaDatabase}). An incomplete entry at the end of a log is removed, and any other damage is
@@ -49,20 +49,19 @@
  *
  * <h2>Security</h2>
  *
- * The port is bound to the node's own address. Nodes authenticate each other by certificates, or by
- * a shared secret if all of them run on one machine ({@link
+ * By default, the port is bound to the node's own address. Nodes authenticate each other by
+ * certificates, or by a shared secret if all of them run on one machine ({@link
  * io.mailraft.queue.raft.auth.PeerAuthentication}). The client and admin services of Ratis are
  * rejected on the port, so nobody can append entries or remove groups from outside.
  *
  * <h2>Known limits</h2>
  *
- * A record has at most 8 MiB. A group applies nothing while it takes a snapshot. The members of a
- * group come from the configuration. Until members can be changed at run time, an address that is
- * in the log stays in use after the configuration has changed. The first start of a cluster of
- * three needs all three nodes, and of a cluster of five four. An older copy of the same data
- * directory, for example from a snapshot of a virtual machine, is not detected. If a follower fails
- * while it receives a snapshot, the leader notices only after eight election timeouts. A crash
- * while Ratis truncates a closed log file, before it renames the file, is reported as damage.
+ * A record has at most 8 MiB. A group applies nothing while it takes a snapshot. The first start of
+ * a cluster of three needs all three nodes, and of a cluster of five four. An older copy of the
+ * same data directory, for example from a snapshot of a virtual machine, is detected only if
+ * another node knows a later state. If a follower fails while it receives a snapshot, the leader
+ * notices only after eight election timeouts. A crash while Ratis truncates a closed log file,
+ * before it renames the file, is reported as damage.
  */
 @NullMarked
 package io.mailraft.queue.raft;
