@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -38,6 +39,9 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Needs(Prerequisite.CHROMIUM)
 class ConsoleTest {
+  private static final Pattern DISK_AND_MEMORY =
+      Pattern.compile("[1-9][0-9.,]* [MG]iB free of.*heap [1-9]", Pattern.DOTALL);
+
   /** Markup, a mark that reverses the text after it, and an escape code of terminals. */
   private static final String HOSTILE = "<img src=x onerror=alert(1)> \u202egnp.exe \u001b[31m";
 
@@ -172,6 +176,11 @@ class ConsoleTest {
     for (Visit visit : visits.values()) {
       check(visit);
     }
+    console.show("nodes");
+    assertThat(page.locator("main")).containsText("One more failure stops mail");
+    console.show("nodes/n1");
+    assertThat(page.locator(".facts")).containsText(DISK_AND_MEMORY);
+    assertThat(page.locator("[aria-labelledby=replicas]")).containsText("leader");
     console.show("messages/" + id);
     assertThat(page.locator("h1")).containsText(subject);
     assertThat(page.locator(".waiting")).containsText(reply);
