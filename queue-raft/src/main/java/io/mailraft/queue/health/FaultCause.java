@@ -30,7 +30,7 @@ public enum FaultCause {
   DISK_FULL("free disk space there, or lower queue.minFreeBytes", TransferredWork.LEADERSHIP),
   /** The node stops. The other nodes keep this fault until it runs again. */
   STORAGE_FAILED(
-      "repair the disk or free space on it, and start the node; if data is damaged or old, its log names the command that repairs it",
+      "if data is damaged, old or conflicting, the log of the node names the remedy; otherwise repair the disk or free space on it, and start the node",
       TransferredWork.ALL_WORK),
   NO_COMMITS(
       "read the log of the node; check the disks of all nodes, and that large packets pass quickly between their Raft ports",

@@ -78,16 +78,9 @@ class OldCopyTest {
   void i8_a_node_whose_committed_entry_conflicts_with_the_leader_stops_and_keeps_it()
       throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 3).withoutInvariants().startAll()) {
-      long term = setBack(cluster);
-      cluster.start("n2");
-      cluster.start("n3");
-      // With marks of another storage, the leader keeps its majority when n1 returns.
+      continueWithCopy(cluster, setBack(cluster));
+      // With marks of another storage, n2 is not detected.
       cluster.host("n2").history().open(0);
-      // Later terms than those of n1, which would otherwise win the next election.
-      while (cluster.group(cluster.leader()).term() <= term) {
-        cluster.host(cluster.leader()).transferLeadership(Duration.ofSeconds(2), Set.of("n1"));
-      }
-      cluster.propose(TestCluster.token(3));
 
       cluster.start("n1");
 
@@ -100,5 +93,33 @@ class OldCopyTest {
       cluster.stop("n1");
       assertThatThrownBy(() -> cluster.start("n1")).hasMessageContaining("has the confirmed entry");
     }
+  }
+
+  @Test
+  void i2_a_node_that_meets_the_running_copy_keeps_entries_whose_commit_it_has_forgotten()
+      throws Exception {
+    try (TestCluster cluster = TestCluster.of(directory, 3).withoutInvariants().startAll()) {
+      long term = setBack(cluster);
+      // After a power failure, only the log is current.
+      Path replica = SnapshotsTest.groupDirectory(cluster, "n1");
+      Files.delete(replica.resolve("log-mark"));
+      DurableFiles.remove(replica.resolve("db"));
+      continueWithCopy(cluster, term);
+
+      cluster.start("n1");
+
+      assertThat(cluster.fatalErrors("n2").take()).hasMessageContaining("is an old copy");
+      assertThat(cluster.fatalErrors("n1").take()).hasMessageContaining("has the confirmed entry");
+    }
+  }
+
+  private static void continueWithCopy(TestCluster cluster, long termOfFirst) throws IOException {
+    cluster.start("n2");
+    cluster.start("n3");
+    // With a later term, n1 cannot win the next election.
+    while (cluster.group(cluster.leader()).term() <= termOfFirst) {
+      cluster.host(cluster.leader()).transferLeadership(Duration.ofSeconds(2), Set.of("n1"));
+    }
+    cluster.propose(TestCluster.token(3));
   }
 }

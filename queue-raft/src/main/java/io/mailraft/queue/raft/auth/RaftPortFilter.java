@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.auth;
 
+import io.mailraft.queue.raft.ratis.CheckedCall;
 import io.mailraft.queue.raft.ratis.LogAppenders;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
 import io.mailraft.queue.store.StoreException;
@@ -17,7 +18,6 @@ import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -49,7 +49,7 @@ public final class RaftPortFilter {
    * @param backlogs returns the backlog of the group with an id; empty if this node has no such
    *     group
    * @param appenders gets the log appenders of this server
-   * @param isAcceptable returns false for an append request that must be dropped
+   * @param isAcceptable returns false for an append request that must be rejected
    * @param abstains whether this node must neither vote nor become a candidate
    */
   public static Parameters parameters(
@@ -140,33 +140,33 @@ public final class RaftPortFilter {
       }
       ServerCall.Listener<Q> listener = next.startCall(call, headers);
       return method.equals("appendEntries")
-          ? new AppendListener<>(listener, backlogs, isAcceptable)
+          ? new AppendListener<>(listener, call, backlogs, isAcceptable)
           : listener;
     }
   }
 
   /** Forwards append requests as soon as there is room for their entries. */
-  private static final class AppendListener<Q> extends SimpleForwardingServerCallListener<Q> {
+  private static final class AppendListener<Q> extends CheckedCall<Q> {
     private final Function<ByteString, Optional<UnappliedBacklog>> backlogs;
     private final Predicate<AppendEntriesRequestProto> isAcceptable;
 
     AppendListener(
         ServerCall.Listener<Q> to,
+        ServerCall<Q, ?> call,
         Function<ByteString, Optional<UnappliedBacklog>> backlogs,
         Predicate<AppendEntriesRequestProto> isAcceptable) {
-      super(to);
+      super(to, call);
       this.isAcceptable = isAcceptable;
       this.backlogs = backlogs;
     }
 
     @Override
-    public void onMessage(Q message) {
+    protected Optional<Status> fault(Q message) {
       if (!(message instanceof AppendEntriesRequestProto append)) {
-        super.onMessage(message);
-        return;
+        return Optional.empty();
       }
       if (!isAcceptable.test(append)) {
-        return;
+        return Optional.of(Status.UNAVAILABLE.withDescription("the replica is not open"));
       }
       Optional<UnappliedBacklog> backlog =
           backlogs.apply(append.getServerRequest().getRaftGroupId().getId());
@@ -177,7 +177,7 @@ public final class RaftPortFilter {
           Thread.currentThread().interrupt();
         }
       }
-      super.onMessage(message);
+      return Optional.empty();
     }
   }
 }

@@ -441,9 +441,14 @@ public final class GroupStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Returns the committed index that the previous process has saved; -1 if there is none. */
-  long savedCommittedIndex() {
+  /** Returns the index up to which entries of earlier processes count as committed; -1: none. */
+  long committedAtStart() {
     return committedAtStart;
+  }
+
+  /** Raises {@link #committedAtStart}. Only {@link LogConflict} uses it. */
+  public void assumeCommitted(long index) {
+    committedAtStart = Math.max(index, committedAtStart());
   }
 
   /** Stops the replica permanently. Only the first reason is recorded. */

@@ -28,7 +28,7 @@ public final class LogConflict {
   public static OptionalLong find(GroupReplica replica, AppendEntriesRequestProto request) {
     Optional<RaftServer.Division> division = replica.division();
     AppliedPosition applied = replica.applied();
-    long committed = Math.max(applied.index(), replica.machine().savedCommittedIndex());
+    long committed = Math.max(applied.index(), replica.machine().committedAtStart());
     // Term and snapshot are read afterwards, so that they are not older than this index.
     if (division.isEmpty() || request.getLeaderTerm() < replica.term()) {
       return OptionalLong.empty();

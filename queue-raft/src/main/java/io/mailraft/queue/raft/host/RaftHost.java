@@ -799,15 +799,18 @@ public final class RaftHost implements AutoCloseable {
 
   private boolean isAcceptable(AppendEntriesRequestProto append) {
     String leader = append.getServerRequest().getRequestorId().toStringUtf8();
-    find(append.getServerRequest().getRaftGroupId().getId())
-        .ifPresent(
-            replica ->
-                LogConflict.find(replica, append)
-                    .ifPresent(
-                        index ->
-                            exclude(
-                                "has the confirmed entry %d of %s, but the leader %s has another one. Probably the disk of a node was set back. Only this node may have some mail: first save it with \"mailraft backup --data-dir\". Then"
-                                    .formatted(index, replica.name(), leader))));
+    Optional<GroupReplica> target = find(append.getServerRequest().getRaftGroupId().getId());
+    if (target.filter(replica -> replica.division().isEmpty()).isPresent()) {
+      return false; // Ratis accepts entries a moment before they could be compared.
+    }
+    target.ifPresent(
+        replica ->
+            LogConflict.find(replica, append)
+                .ifPresent(
+                    index ->
+                        exclude(
+                            "has the confirmed entry %d of %s, but the leader %s has another one. Probably the disk of a node was set back. Only this node may have some mail: first save it with \"mailraft backup --data-dir\". Then"
+                                .formatted(index, replica.name(), leader))));
     return exclusion.get() == null;
   }
 
@@ -887,6 +890,12 @@ public final class RaftHost implements AutoCloseable {
                 false));
     if (!reply.isSuccess()) {
       throw new IOException("cannot start group " + replica.name(), reply.getException());
+    }
+    if (storage == null && history.hasMetOldCopy()) {
+      // That copy may have elected a leader, and after a crash the last commits are unknown.
+      replica
+          .machine()
+          .assumeCommitted(to.getDivision(replica.id()).getRaftLog().getNextIndex() - 1);
     }
     replica.started(to);
   }

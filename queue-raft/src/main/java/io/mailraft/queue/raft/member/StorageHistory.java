@@ -45,6 +45,7 @@ public final class StorageHistory {
   private final Set<String> witnesses = ConcurrentHashMap.newKeySet();
 
   private volatile boolean isStarting = true;
+  private volatile boolean hasMetOldCopy;
   private int reviews;
   private boolean isOpen;
 
@@ -100,6 +101,11 @@ public final class StorageHistory {
     return marks(own);
   }
 
+  /** Returns whether an old copy of another node was running when this node started. */
+  public boolean hasMetOldCopy() {
+    return hasMetOldCopy;
+  }
+
   private StorageMarks marks(List<StorageMark> history) {
     return StorageMarks.newBuilder().addAllOwn(history).putAllOthers(others).build();
   }
@@ -130,6 +136,9 @@ public final class StorageHistory {
     checkOwn(node, marks);
     StorageMark newest = marks.getOwnList().getLast();
     StorageMark before = others.get(node);
+    if (isStarting && lacks(marks.getOwnList(), before)) {
+      hasMetOldCopy = true;
+    }
     StorageMark kept =
         others.merge(node, newest, (known, _) -> lacks(marks.getOwnList(), known) ? known : newest);
     if (before == null || before.getProcess() != kept.getProcess()) {
