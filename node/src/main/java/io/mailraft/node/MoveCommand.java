@@ -1,5 +1,7 @@
 package io.mailraft.node;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.problem.ConfigException;
@@ -10,6 +12,8 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
@@ -29,7 +33,23 @@ final class MoveCommand extends LocalCommand {
       paramLabel = "NAME=HOST:PORT",
       description =
           "A node, and the address at which the others reach it, like n1=192.0.2.11:7100.")
-  private Map<String, HostPort> addresses = new TreeMap<>();
+  private List<String> moves = new ArrayList<>();
+
+  private Map<String, HostPort> addresses() {
+    Map<String, HostPort> addresses = new TreeMap<>();
+    for (String move : moves) {
+      int equals = move.indexOf('=');
+      checkArgument(
+          equals > 0 && move.contains(":"),
+          "%s is not NAME=HOST:PORT, like n1=192.0.2.11:7100",
+          move);
+      String node = move.substring(0, equals);
+      HostPort address = HostPort.parse(move.substring(equals + 1));
+      checkArgument(address.port() > 0, "the port of %s is 0", node);
+      checkArgument(addresses.put(node, address) == null, "%s is given twice", node);
+    }
+    return addresses;
+  }
 
   @Override
   int run(LoadedConfig loaded, PrintStream out, PrintStream err)
@@ -45,6 +65,7 @@ final class MoveCommand extends LocalCommand {
     }
     DataDirectory.prepare(data);
     try (DataDirectoryLock _ = DataDirectoryLock.take(data)) {
+      Map<String, HostPort> addresses = addresses();
       AddressChange.apply(
               Node.settings(config),
               addresses,

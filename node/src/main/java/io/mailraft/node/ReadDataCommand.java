@@ -27,7 +27,7 @@ final class ReadDataCommand extends LocalCommand {
     Path data = config.node().dataDir();
     if (StoppedQueue.directory(Node.settings(config)).isEmpty()) {
       throw new IOException(
-          data + " is not the data directory of a node, or this user cannot read it");
+          data + " has no directory raft that this user can read; name the node.dataDir of a node");
     }
     StoppedQueue.checkBaseline(data);
     try (Closeable _ = DataDirectoryLock.share(data)) {
@@ -53,7 +53,10 @@ final class ReadDataCommand extends LocalCommand {
     try {
       return Optional.of(SecretsKey.openExisting(file));
     } catch (IOException e) {
-      err.println("mailraft: warning: the backup is not authenticated: " + e.getMessage());
+      err.println(
+          "mailraft: warning: the backup is not authenticated, because "
+              + file
+              + " is missing, damaged, or open to other users; each node has a copy of this key");
       return Optional.empty();
     }
   }

@@ -87,7 +87,7 @@ public final class ExportCommand extends BaseCommand implements Callable<Integer
       BackupCommand.warnIfIncomplete(backup.header(), backup.end(), err());
       return 0;
     } catch (IOException e) {
-      err().println("mailraft: cannot export to " + directory + ": " + e.getMessage());
+      err().println("mailraft: cannot export: " + e.getMessage());
       return ExitStatus.FAILED;
     }
   }

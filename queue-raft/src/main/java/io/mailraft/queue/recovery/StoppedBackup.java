@@ -94,9 +94,10 @@ public final class StoppedBackup {
           .setQueue(true)
           .setShards(shards())
           .setLevel(rows.applied().level())
-          .setOutdated(
-              "it has the data of a stopped node, as of "
-                  + Instant.ofEpochMilli(rows.applied().stampMillis()));
+          .setOutdated("it has the data of a stopped node");
+      if (rows.applied().stampMillis() > 0) {
+        header.setCreatedMillis(rows.applied().stampMillis());
+      }
       output.begin();
       read(replica, () -> BackupWriter.writeEntries(rows, output, end))
           .ifPresent(error -> report("control: accounts, keys and other entries: " + error));
@@ -189,8 +190,10 @@ public final class StoppedBackup {
 
       MessageCopy copy = new MessageCopy(shard, replica, output);
       Store rows = replica.read();
-      lines.accept(
-          group.name() + ": data as of " + Instant.ofEpochMilli(rows.applied().stampMillis()));
+      if (rows.applied().stampMillis() > 0) {
+        lines.accept(
+            group.name() + ": data as of " + Instant.ofEpochMilli(rows.applied().stampMillis()));
+      }
       long[] written = copy.write(rows, _ -> true);
       boolean lacksIds = copy.isListDamaged || !replica.isLogApplied();
       if (lacksIds || !copy.unreadable.isEmpty()) {

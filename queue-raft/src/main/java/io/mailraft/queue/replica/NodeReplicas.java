@@ -13,6 +13,8 @@ import io.mailraft.api.log.Record;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.ClusterConfig;
+import io.mailraft.config.node.MembershipFile;
+import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.control.AssignmentFollower;
@@ -61,6 +63,7 @@ import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.runtime.task.Failures;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -214,6 +217,7 @@ public final class NodeReplicas implements AutoCloseable {
             this::weight,
             parentTasks);
     members = members(settings);
+    warnOfIgnoredAddresses(settings, members.addresses());
     diskHealth = new DiskHealth(self, directory(settings), disk, members, faults, reports);
     cutLinks =
         new CutLinks(
@@ -509,6 +513,27 @@ public final class NodeReplicas implements AutoCloseable {
           members.list().placement().replicas());
     }
     return members;
+  }
+
+  private static void warnOfIgnoredAddresses(QueueSettings settings, Map<String, HostPort> used) {
+    // With tokens, the addresses in the settings are not those of the operator.
+    if (settings.cluster().tls().filter(PeerCertificateFiles::issued).isEmpty()
+        && !Files.exists(MembershipFile.in(settings.node().dataDir()))
+        && settings.cluster().peers().size() == used.size()) {
+      settings
+          .cluster()
+          .peers()
+          .forEach(
+              (node, address) -> {
+                if (!used.getOrDefault(node, address).equals(address)) {
+                  LOG.warn(
+                      "address in cluster.peers ignored; change addresses with \"mailraft node move\" node={} ignored={} used={}",
+                      node,
+                      address,
+                      used.get(node));
+                }
+              });
+    }
   }
 
   /** Returns the members of a new cluster with these settings. */

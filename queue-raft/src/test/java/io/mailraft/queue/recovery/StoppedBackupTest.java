@@ -148,6 +148,14 @@ class StoppedBackupTest {
   }
 
   @Test
+  void a_log_whose_end_cannot_be_checked_is_reported() throws Exception {
+    delete("log-mark");
+
+    assertThat(backup()).isEqualTo(MESSAGES);
+    assertThat(problems).singleElement().asString().contains("log-mark");
+  }
+
+  @Test
   void a_replica_without_files_is_reported() throws Exception {
     delete("");
 

@@ -98,7 +98,7 @@ public final class SalvagedReplica implements AutoCloseable {
     }
     Store rows = applyLog(open(newest), problems);
     if (lastIndex < 0) {
-      problems.accept(replica + " has no readable data");
+      problems.accept("this node has no readable data of it");
     }
     return rows;
   }
@@ -157,7 +157,11 @@ public final class SalvagedReplica implements AutoCloseable {
           },
           report);
       isLogApplied = true;
-      reportGap(new CommittedIndexFile(replica).index(), report);
+      long committed = new CommittedIndexFile(replica).index();
+      reportGap(committed, report);
+      if (committed < 0 && lastIndex >= 0) {
+        report.accept("the file log-mark, so the loss of the end of the log would not be noticed");
+      }
     } catch (IOException | RuntimeException e) {
       report.accept("the log after entry " + lastIndex + " cannot be applied: " + describe(e));
     }

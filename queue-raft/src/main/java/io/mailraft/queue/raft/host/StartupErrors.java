@@ -33,7 +33,9 @@ final class StartupErrors {
       return "cluster.listen";
     }
     return Files.exists(settings.directory().resolve(CurrentMembers.NAME))
-        ? "the address with \"mailraft node move " + settings.node() + "=HOST:PORT\""
+        ? "the address with \"mailraft node move "
+            + settings.node()
+            + "=HOST:PORT\" (behind NAT: cluster.listen)"
         : "cluster.peers." + settings.node() + " on all nodes";
   }
 
