@@ -38,7 +38,7 @@ final class SimpleCommand extends SmtpCommand {
             Verb.NOT_IMPLEMENTED, (session, argument) -> session.refuse(Reply.NOT_IMPLEMENTED)),
         new SimpleCommand(Verb.UNKNOWN, (session, argument) -> session.refuse(Reply.UNKNOWN)),
         // A web page can make a browser post SMTP commands to a listener that trusts the browser's
-        // address. The first line of the HTTP request reveals this.
+        // address. The request line or a header field reveals this.
         new SimpleCommand(Verb.HTTP, (session, argument) -> session.reply(Reply.NOT_SMTP)),
         new SimpleCommand(
             Verb.PROXY,

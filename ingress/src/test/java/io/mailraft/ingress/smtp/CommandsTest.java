@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.ingress.smtp.syntax.CommandReader;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CommandsTest {
@@ -58,7 +59,7 @@ class CommandsTest {
     try (Listener listener = new Listener()) {
       RawClient client = listener.greeted();
       for (String command :
-          new String[] {"", "X", "DATAX", "MAILFROM:<a@example.com>", "UNKNOWN", "MALFORMED"}) {
+          new String[] {"", "X", "DATAX", "MAILFROM <a@example.com>", "UNKNOWN", "MALFORMED"}) {
         client.ask(command, "500 5.5.1 ");
       }
       for (String command : new String[] {"EXPN a", "ETRN a", "TURN", "BURL x"}) {
@@ -93,6 +94,25 @@ class CommandsTest {
           "POST / HTTP/1.1\r\nHost: mx.example\r\n\r\nHELO a\r\nMAIL FROM:<a@b.example>\r\n");
       client.expect("421 4.7.0 ");
       client.expectClosed();
+    }
+  }
+
+  @Test
+  void i12_a_browser_is_sent_away_whatever_its_request_line_is() throws IOException {
+    try (Listener listener = new Listener()) {
+      for (String line :
+          List.of(
+              "POST /" + "a".repeat(2100) + " HTTP/1.1",
+              "Host: mx.example",
+              "Host:mx.example",
+              "Cookie: " + "a".repeat(2100),
+              "Referer: \u0001")) {
+        RawClient client = listener.connect();
+        client.expect("220 ");
+        client.send(line + "\r\nMAIL FROM:<a@b.example>\r\n");
+        client.expect("421 4.7.0 ");
+        client.expectClosed();
+      }
     }
   }
 

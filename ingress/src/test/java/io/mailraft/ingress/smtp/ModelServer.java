@@ -43,6 +43,9 @@ final class ModelServer {
 
   /** Executes one line. Returns false if the session is over. */
   private boolean command(String line) {
+    if (line.matches("(?s)[!-9;-\\x7f]+:.*")) {
+      return false; // A header field.
+    }
     if (line.chars().anyMatch(c -> (c < ' ' && c != '\t') || c == 0x7f)) {
       bad++;
       return true;

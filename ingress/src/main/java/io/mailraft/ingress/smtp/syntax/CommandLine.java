@@ -20,6 +20,22 @@ public record CommandLine(Verb verb, String argument, Reply answer) {
     return new CommandLine(Verb.MALFORMED, "", answer);
   }
 
+  /**
+   * Returns whether a line begins like an HTTP request or a header field. A web page chooses the
+   * rest of such a line, so its length and its characters must not matter.
+   */
+  static boolean isHttp(byte[] input, int from, int to) {
+    int end = from;
+    while (end < to && input[end] > ' ' && input[end] != ':') {
+      end++;
+    }
+    return end > from
+        && end < to
+        && (input[end] == ':'
+            || Verb.of(new String(input, from, end - from, StandardCharsets.ISO_8859_1))
+                == Verb.HTTP);
+  }
+
   /** Parses the response to an AUTH challenge: a line of visible ASCII characters. */
   static CommandLine response(byte[] bytes, int from, int to) {
     for (int i = from; i < to; i++) {

@@ -25,6 +25,9 @@ public final class CommandReader {
 
   private static final byte[] AUTH = "AUTH ".getBytes(StandardCharsets.US_ASCII);
 
+  private static final Optional<CommandLine> HTTP =
+      Optional.of(new CommandLine(Verb.HTTP, "", Reply.UNKNOWN));
+
   private final SmtpChannel channel;
   private final long commandNanos;
   private final boolean needsCrlf;
@@ -117,6 +120,9 @@ public final class CommandReader {
           if (ProxyHeader.startsAt(input, start, channel.end())) {
             return Optional.of(new CommandLine(Verb.PROXY, "", Reply.UNKNOWN));
           }
+          if (!response && CommandLine.isHttp(input, start, i)) {
+            return HTTP;
+          }
           if (!afterCarriageReturn && needsCrlf) {
             return refuse(Reply.BARE_IN_COMMAND, false);
           }
@@ -131,12 +137,18 @@ public final class CommandReader {
         }
         if (afterCarriageReturn && (needsCrlf || input[i] != '\r')) {
           channel.consumeTo(i + 1);
+          if (!response && CommandLine.isHttp(input, start, i)) {
+            return HTTP;
+          }
           return refuse(Reply.BARE_IN_COMMAND, input[i] == '\r');
         }
       }
       scanned = end - start;
       if (scanned == bytesMax) {
         channel.consumeTo(end);
+        if (!response && CommandLine.isHttp(input, start, end)) {
+          return HTTP;
+        }
         return refuse(
             response ? Reply.RESPONSE_TOO_LONG : Reply.COMMAND_TOO_LONG, input[end - 1] == '\r');
       }

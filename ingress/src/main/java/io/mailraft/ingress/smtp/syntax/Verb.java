@@ -22,7 +22,7 @@ public enum Verb {
   PROXY,
   /** A known command that is not implemented. */
   NOT_IMPLEMENTED,
-  /** The first line of an HTTP request, probably sent by a browser on behalf of a web page. */
+  /** A request line or header field, probably sent by a browser on behalf of a web page. */
   HTTP,
   /** Any other command. */
   UNKNOWN,
