@@ -207,6 +207,11 @@ public final class AdminModule {
                 .failure()
                 .map(
                     error -> "node " + context.node() + " cannot write the delivery log: " + error),
+            queue
+                .erasureProblem()
+                .map(
+                    problem ->
+                        "node " + context.node() + " cannot erase the deleted data of " + problem),
             optionNotice)
         .flatMap(Optional::stream)
         .toList();

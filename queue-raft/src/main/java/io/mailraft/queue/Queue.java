@@ -42,6 +42,7 @@ import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.operation.ClusterMembers;
+import io.mailraft.queue.operation.DataErasure;
 import io.mailraft.queue.operation.DocumentConfirmation;
 import io.mailraft.queue.operation.Drains;
 import io.mailraft.queue.operation.MessageOperations;
@@ -144,6 +145,7 @@ public final class Queue
   private final AssignmentFollower assignments;
   private final ThrottleClient throttles;
   private final QuotaClient quotaClient;
+  private final DataErasure erasure;
   private final ClusterDocuments documents;
   private final KeyValueStore entries;
   private final ChangeBarrier changes;
@@ -274,6 +276,8 @@ public final class Queue
             this::quotas,
             settings.queue().submitTimeout());
 
+    this.erasure =
+        new DataErasure(replicas.host(), freshness(), settings.queue().eraseWithin(), clock);
     // Not on the common pool: it can have a single thread, which other tasks may block.
     this.ids =
         lease
@@ -406,6 +410,7 @@ public final class Queue
                     ? changes.answer(question.getChange())
                     : host.answer(question)),
         lease::setPaused);
+    tasks.every("data-erasure", DataErasure.INTERVAL, erasure::eraseIfDue);
     tasks.every("membership", MembershipTask.INTERVAL, members::review);
     tasks.every("suspensions", SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     tasks.every("automatic-actions", ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
@@ -764,6 +769,11 @@ public final class Queue
   @Override
   public ReplicaFreshness freshness() {
     return new ReplicaFreshness(replicas, entries, this::groups, this::isLeased);
+  }
+
+  /** See {@link DataErasure#problem}. */
+  public Optional<String> erasureProblem() {
+    return erasure.problem();
   }
 
   @Override

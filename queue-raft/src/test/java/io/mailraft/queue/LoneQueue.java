@@ -94,6 +94,7 @@ public final class LoneQueue {
                 64 << 20,
                 Optional.of(32L << 20),
                 1 << 20,
+                Duration.ofDays(1),
                 new TimelineConfig(Duration.ofDays(7), 64 << 20)),
             ReceiverSettings.BUILT_IN,
             NodeAddresses.newBuilder().setReplyRules(REPLY_RULES).build(),

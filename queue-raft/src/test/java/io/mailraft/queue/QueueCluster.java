@@ -227,6 +227,7 @@ public final class QueueCluster implements AutoCloseable {
             snapshotLogBytes,
             Optional.of(32L << 20),
             1 << 20,
+            Duration.ofDays(1),
             new TimelineConfig(Duration.ofDays(7), 64 << 20)),
         ReceiverSettings.BUILT_IN.with(ReceiverKey.EXPIRE_AFTER, expireAfter),
         NodeAddresses.getDefaultInstance(),

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param memoryBytes RocksDB cache and write buffers of all groups together, in bytes; by default
  *     it follows the heap
  * @param minFreeBytes free disk space below which no mail is accepted
+ * @param eraseWithin time within which deleted data leaves the files of logs and databases
  * @param timeline retention of timelines
  */
 public record QueueConfig(
@@ -23,4 +24,5 @@ public record QueueConfig(
     long snapshotLogBytes,
     Optional<Long> memoryBytes,
     long minFreeBytes,
+    Duration eraseWithin,
     TimelineConfig timeline) {}

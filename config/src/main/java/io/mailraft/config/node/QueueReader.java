@@ -21,6 +21,8 @@ public final class QueueReader {
             section.size("snapshotLogBytes", 256 * MIB, MIB, TIB),
             section.size("memoryBytes", 8 * MIB, TIB),
             section.size("minFreeBytes", 256 * MIB, MIB, TIB),
+            section.duration(
+                "eraseWithin", Duration.ofDays(1), Duration.ofMinutes(1), Duration.ofDays(365)),
             timeline(section.section("timeline")));
     if (section.isValid("rememberEnded")
         && section.isValid("submitTimeout")

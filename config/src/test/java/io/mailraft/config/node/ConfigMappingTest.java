@@ -248,6 +248,7 @@ final class ConfigMappingTest {
                 13L << 20,
                 Optional.of(14L << 20),
                 15_000_000L,
+                Duration.ofDays(1),
                 new TimelineConfig(Duration.ofDays(3), 16L << 20)));
     assertThat(config.log())
         .isEqualTo(new LogConfig(LogConfig.Format.JSON, LogConfig.Level.WARN, false, false));

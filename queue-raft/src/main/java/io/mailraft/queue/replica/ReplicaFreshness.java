@@ -6,6 +6,7 @@ import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.raft.RaftGroupHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -72,6 +73,18 @@ public final class ReplicaFreshness {
   public void catchUpShards() throws QueueException {
     for (int shard = 0; shard < shards(); shard++) {
       catchUpShard(shard);
+    }
+  }
+
+  /** Like {@link #catchUp}, for the group with a name. */
+  public void catchUpGroup(String name) throws QueueException {
+    int index = replicas.groups().stream().map(RaftGroupHandle::name).toList().indexOf(name);
+    if (index < 0) {
+      throw new QueueException(Reason.BUSY, "this node has not opened " + name + " yet");
+    } else if (index == 0) {
+      catchUp();
+    } else {
+      catchUpShard(index - 1);
     }
   }
 

@@ -34,6 +34,9 @@ final class RocksOptions implements AutoCloseable {
 
   private static final long BLOB_FILE_BYTES = 64L << 20;
 
+  /** Part of the blob files that a compaction rewrites: the oldest ones. */
+  static final double BLOB_AGE_CUTOFF = 0.5;
+
   /** Size of the files that compaction creates. */
   static final long TABLE_FILE_BYTES = 16L << 20;
 
@@ -117,7 +120,7 @@ final class RocksOptions implements AutoCloseable {
             .setMinBlobSize(BLOB_BYTES_MIN)
             .setBlobFileSize(BLOB_FILE_BYTES)
             .setEnableBlobGarbageCollection(true)
-            .setBlobGarbageCollectionAgeCutoff(0.5)
+            .setBlobGarbageCollectionAgeCutoff(BLOB_AGE_CUTOFF)
             .setBlobGarbageCollectionForceThreshold(0.5);
       }
       families.add(new ColumnFamilyDescriptor(table.name().getBytes(UTF_8), family));

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -333,6 +334,17 @@ public final class RocksStore implements Store {
    */
   public void compactTombstones() {
     runMaintenance("cannot be compacted", tombstoneCompactor::run);
+  }
+
+  /**
+   * Rewrites all files without their deleted rows. Returns false if the disk has no space for that,
+   * or the store is closing.
+   */
+  public boolean eraseDeleted() {
+    flush();
+    AtomicBoolean complete = new AtomicBoolean();
+    runMaintenance("cannot be compacted", () -> complete.set(tombstoneCompactor.rewriteAll()));
+    return complete.get();
   }
 
   /** Merges small files if there are many. Closing the store ends this early. */

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -52,7 +53,12 @@ final class TombstoneCompactor implements AutoCloseable {
     this.directory = directory;
     this.tables = tables;
     this.handles = handles;
-    this.options = new CompactRangeOptions().setExclusiveManualCompaction(false).setCanceled(false);
+    this.options =
+        new CompactRangeOptions()
+            .setExclusiveManualCompaction(false)
+            .setBottommostLevelCompaction(
+                CompactRangeOptions.BottommostLevelCompaction.kForceOptimized)
+            .setCanceled(false);
   }
 
   /**
@@ -68,7 +74,7 @@ final class TombstoneCompactor implements AutoCloseable {
         continue;
       }
       ColumnFamilyHandle handle = handles.get(i + 1);
-      long bytes = bytes(handle, "total-sst-files-size") + bytes(handle, "total-blob-file-size");
+      long bytes = fileBytes(handle);
       Collection<TableProperties> files = database.getPropertiesOfAllTables(handle).values();
       long deletions = files.stream().mapToLong(TableProperties::getNumDeletions).sum();
       long puts = files.stream().mapToLong(TableProperties::getNumEntries).sum() - deletions;
@@ -85,6 +91,48 @@ final class TombstoneCompactor implements AutoCloseable {
         return;
       }
     }
+  }
+
+  /**
+   * Rewrites all tables and blob files, so that no file has a deleted row. Returns false if the
+   * disk has no space for the copy of a table, or the database is closing.
+   *
+   * @throws RocksDBException as for {@link #run}
+   */
+  boolean rewriteAll() throws RocksDBException {
+    boolean complete = true;
+    for (ColumnFamilyHandle handle : handles.subList(1, 1 + tables.size())) {
+      long bytes = fileBytes(handle);
+      // The copy must leave space for new mail.
+      complete &=
+          bytes == 0
+              || (directory.toFile().getUsableSpace() > 2 * bytes + FREE_BYTES_MIN
+                  && rewriteWithBlobs(handle));
+    }
+    return complete;
+  }
+
+  /** A usual compaction keeps the newer blob files, as long as one of their values is in use. */
+  private boolean rewriteWithBlobs(ColumnFamilyHandle handle) throws RocksDBException {
+    if (bytes(handle, "total-blob-file-size") == 0) {
+      return rewrite(handle);
+    }
+    setBlobCutoff(handle, 1);
+    try {
+      return rewrite(handle);
+    } finally {
+      setBlobCutoff(handle, RocksOptions.BLOB_AGE_CUTOFF);
+    }
+  }
+
+  private void setBlobCutoff(ColumnFamilyHandle handle, double part) throws RocksDBException {
+    database.setOptions(
+        handle,
+        MutableColumnFamilyOptions.builder().setBlobGarbageCollectionAgeCutoff(part).build());
+  }
+
+  private long fileBytes(ColumnFamilyHandle handle) throws RocksDBException {
+    return bytes(handle, "total-sst-files-size") + bytes(handle, "total-blob-file-size");
   }
 
   private long bytes(ColumnFamilyHandle handle, String property) throws RocksDBException {

@@ -2,6 +2,8 @@ package io.mailraft.queue.raft.group;
 
 import io.mailraft.queue.store.StoreException;
 import java.io.IOException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -93,6 +95,13 @@ final class DiskReclaimer {
     if (reclaiming.compareAndSet(false, true)) {
       startReclaiming(this::reclaimAll);
     }
+  }
+
+  /** Starts to rewrite all files of the database. The result says whether that was possible. */
+  Future<Boolean> eraseDeleted() {
+    FutureTask<Boolean> task = new FutureTask<>(() -> machine.database().eraseDeleted());
+    startThread(task);
+    return task;
   }
 
   private void reclaimAll() {

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
@@ -45,6 +46,7 @@ import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -479,6 +481,49 @@ public final class GroupReplica
   /** See {@link DiskReclaimer#onDiskNearlyFull}. */
   public void reclaimDiskSpace() {
     reclaimer.onDiskNearlyFull();
+  }
+
+  /** Commit of an entry without an effect. */
+  @FunctionalInterface
+  public interface EmptyCommit {
+    /** Returns after this replica has applied the entry. */
+    void run() throws IOException;
+  }
+
+  /**
+   * Removes all data that was deleted so far from the files of the database, of the snapshot and of
+   * the log. Blocks until that is done.
+   *
+   * @param commit is called repeatedly, because the log always keeps its last entries
+   * @throws IOException if some of the data remains; the message names the reason
+   */
+  public void eraseDeleted(EmptyCommit commit) throws IOException, InterruptedException {
+    SegmentedRaftLog log = (SegmentedRaftLog) division().orElseThrow().getRaftLog();
+    commit.run();
+    long firstKept = applied().index() + 1;
+    log.closeSegmentsBefore(firstKept);
+    boolean rewritten;
+    try {
+      rewritten = reclaimer.eraseDeleted().get();
+    } catch (ExecutionException e) {
+      throw new IOException(String.valueOf(e.getMessage()), e);
+    }
+    long snapshotIndex = log.getNextIndex() + RatisProperties.KEPT_ENTRIES + 1;
+    long deadlineNanos = System.nanoTime() + SNAPSHOT_TIMEOUT.toNanos();
+    while (machine.snapshotPosition().getIndex() < snapshotIndex
+        || log.getStartIndex() < firstKept) {
+      if (closing || machine.hasFailed() || System.nanoTime() - deadlineNanos > 0) {
+        throw new IOException("no snapshot could replace its log");
+      }
+      commit.run();
+      if (applied().index() >= snapshotIndex) {
+        requestSnapshotForSpace();
+        Thread.sleep(Duration.ofSeconds(1));
+      }
+    }
+    if (!rewritten) {
+      throw new IOException("the disk has too little space to rewrite the database");
+    }
   }
 
   /** Requests a snapshot to free disk space, unless followers need the current one. */

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -143,6 +144,13 @@ public final class ReplicaDatabase implements ReadView, AutoCloseable {
    */
   void compactTombstones() {
     runIfOpen(RocksStore::compactTombstones);
+  }
+
+  /** See {@link RocksStore#eraseDeleted}. */
+  boolean eraseDeleted() {
+    AtomicBoolean complete = new AtomicBoolean();
+    runIfOpen(open -> complete.set(open.eraseDeleted()));
+    return complete.get();
   }
 
   /** Merges small files if there are many. The database may be replaced or closed meanwhile. */

@@ -504,7 +504,8 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /** Returns the open groups. */
-  private List<GroupReplica> opened() {
+  /** Returns the running replicas of this node. */
+  public List<GroupReplica> opened() {
     return replicas.values().stream().filter(replica -> replica.division().isPresent()).toList();
   }
 
