@@ -14,6 +14,7 @@ smtp:
 
 http:
   listen: "127.0.0.1:8080"      # web console, API for sending, health checks and metrics
+  loopbackRights: [send]        # without an account; with "read", the users of this machine could read the mail of each other
 
 # The first cluster document. After the first start, change it with "mailraft config apply".
 zones:

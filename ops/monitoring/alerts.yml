@@ -148,7 +148,7 @@ groups:
         annotations:
           summary: "{{ $value }} sender domains fail the checks of large receivers"
           description: SPF, DKIM, DMARC or reverse DNS does not fit, so receivers put the mail into spam folders or reject it.
-          remedy: "\"mailraft top\" names the domains. \"mailraft check DOMAIN\" shows the DNS records to publish."
+          remedy: "\"mailraft top\" names the domains. \"mailraft domain check DOMAIN\" shows the DNS records to publish."
           runbook: docs/operate/alerts/domain-check-failed.md
 
       - alert: MailraftWebhookDelayed

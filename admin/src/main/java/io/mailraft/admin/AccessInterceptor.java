@@ -1,6 +1,7 @@
 package io.mailraft.admin;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Context;
@@ -23,6 +24,8 @@ import io.mailraft.api.admin.Access;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.limit.WindowCounter;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
@@ -44,6 +47,11 @@ final class AccessInterceptor implements ServerInterceptor {
   /** Field of requests that names who makes a change. */
   private static final String AUTHOR = "author";
 
+  /** Refused calls of one account to this service in an hour that the audit log records. */
+  private static final int REFUSALS_MAX = 10;
+
+  private final WindowCounter<String> refusals =
+      new WindowCounter<>(Duration.ofHours(1), System::nanoTime);
   private final Map<String, Access> access;
   private final Identification callers;
   private final AuditLog audit;
@@ -99,6 +107,7 @@ final class AccessInterceptor implements ServerInterceptor {
     try {
       caller = callers.identify(ServiceRequestContext.current(), headers);
       if (!caller.mayCall(needed.getRole())) {
+        auditRefusal(caller, String.valueOf(method.getBareMethodName()));
         throw Status.PERMISSION_DENIED
             .withDescription(
                 "account %s does not have the role %s, which %s requires"
@@ -125,6 +134,25 @@ final class AccessInterceptor implements ServerInterceptor {
         audited,
         headers,
         (started, metadata) -> audited.listener(next.startCall(started, metadata)));
+  }
+
+  /** Uses another thread, because this one can be an event loop. */
+  private void auditRefusal(Caller caller, String method) {
+    if (refusals.add(caller.name()) <= REFUSALS_MAX) {
+      Instant time = Instant.now(); // Wall clock: the log shows it to people.
+      Thread.ofVirtual()
+          .name("audit-refusal")
+          .start(
+              () ->
+                  audit.add(
+                      new AuditLog.Entry(
+                          time,
+                          caller,
+                          method,
+                          Empty.getDefaultInstance(),
+                          Optional.empty(),
+                          Optional.of("refused: the role is missing"))));
+    }
   }
 
   /** Call of a method. */

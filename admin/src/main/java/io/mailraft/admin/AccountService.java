@@ -5,12 +5,14 @@ import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.admin.call.ErrorStatus;
+import io.mailraft.admin.domain.DomainViews;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.CreateLoginRequest;
 import io.mailraft.api.admin.CreateLoginResponse;
+import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.EndSessionsResponse;
 import io.mailraft.api.admin.GetAccountRequest;
@@ -27,18 +29,31 @@ import io.mailraft.api.admin.RemoveAccountResponse;
 import io.mailraft.api.admin.RemoveKeyRequest;
 import io.mailraft.api.admin.RemoveKeyResponse;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.WhoAmIRequest;
 import io.mailraft.api.admin.WhoAmIResponse;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.document.CurrentSettings;
+import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.queue.control.SuspendedTargets;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.GeneratedCredentials;
+import io.mailraft.security.account.Reservations;
 import io.mailraft.security.auth.ConsoleSessions;
-import java.util.function.Supplier;
+import io.mailraft.security.domain.Domain;
+import io.mailraft.security.domain.Domains;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** gRPC service for accounts, API keys, logins to the web console and the audit log. */
 public final class AccountService extends AccountsGrpc.AccountsImplBase {
@@ -50,8 +65,9 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   private final ConsoleSessions sessions;
   private final AuditEntries audit;
   private final MailraftConfig config;
-  private final CurrentSettings document;
-  private final Supplier<SuspendedTargets> suspended;
+  private final QueueAdministration queue;
+  private final Domains domains;
+  private final DomainViews views;
 
   /**
    * @param config settings of this node, for the addresses of its listeners
@@ -61,10 +77,12 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
       ConsoleSessions sessions,
       AuditEntries audit,
       MailraftConfig config,
-      CurrentSettings document,
-      Supplier<SuspendedTargets> suspended) {
-    this.suspended = suspended;
-    this.document = document;
+      QueueAdministration queue,
+      Domains domains,
+      DomainViews views) {
+    this.queue = queue;
+    this.domains = domains;
+    this.views = views;
     this.accounts = accounts;
     this.sessions = sessions;
     this.audit = audit;
@@ -79,7 +97,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         () -> {
           AccountStore.Page page = accounts.list(request.getAfter());
           return ListAccountsResponse.newBuilder()
-              .addAllAccounts(page.accounts())
+              .addAllAccounts(page.accounts().stream().map(this::withDomains).toList())
               .setMore(page.more())
               .build();
         });
@@ -87,7 +105,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
 
   @Override
   public void getAccount(GetAccountRequest request, StreamObserver<AccountInfo> observer) {
-    ErrorStatus.respond(observer, () -> accounts.get(request.getName()));
+    ErrorStatus.respond(observer, () -> withDomains(accounts.get(request.getName())));
   }
 
   @Override
@@ -96,15 +114,73 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         observer,
         () -> {
           checkOwnZone(request.getAccount().getOwnZone());
-          checkReturnPathDomain(request.getAccount().getReturnPathDomain());
           checkNotSuspended(request.getAccount().getName());
-          return accounts.set(request.getAccount(), request.getPassword(), request.getCreate());
+          return set(request);
         });
+  }
+
+  private AccountInfo set(SetAccountRequest request) throws AccountException, QueueException {
+    String name = request.getAccount().getName();
+    List<String> named =
+        request.getAccount().getDomainsList().stream()
+            .map(DomainName::ofSenders)
+            .distinct()
+            .sorted()
+            .toList();
+    boolean exists = accounts.exists(name);
+    if (exists
+        && !request.getCreate()
+        && !named.isEmpty()
+        && !named.equals(withDomains(accounts.get(name)).getDomainsList())) {
+      throw new IllegalArgumentException(
+          "the domains of an existing account are changed with the domain; see \"mailraft domain set --help\"");
+    }
+    AccountInfo account =
+        accounts.set(request.getAccount(), request.getPassword(), request.getCreate());
+    List<String> notices = new ArrayList<>();
+    for (String each : exists ? List.<String>of() : named) {
+      Set<String> before = views.senders(each);
+      Domain domain = domains.addOwner(each, account.getId());
+      notices.addAll(views.lostAccess(each, before));
+      if (domain.owners().size() > 1) {
+        notices.add(
+            "These accounts now share %s and its signature: %s."
+                .formatted(
+                    each,
+                    domain.owners().stream()
+                        .map(AccountIds::name)
+                        .collect(Collectors.joining(", "))));
+      }
+      if (domain.keys().isEmpty()) {
+        notices.add(
+            "%s has no DKIM key yet. To get one, and all DNS records: mailraft domain add %1$s"
+                .formatted(each));
+      }
+    }
+    return withDomains(account).toBuilder().addAllNotices(notices).build();
+  }
+
+  private AccountInfo withDomains(AccountInfo account) {
+    return account.toBuilder()
+        .addAllDomains(
+            domains
+                .store()
+                .ofAccount(account.getId())
+                .filter(Domain::isActive)
+                .map(Domain::name)
+                .toList())
+        .setOwnDomainsOnly(
+            new Reservations(domains.store(), Set.of(), settings()).needsOwnDomain(account.getId()))
+        .build();
+  }
+
+  private ClusterDocumentSettings settings() {
+    return queue.settings().orElse(ClusterDocumentSettings.NONE);
   }
 
   /** A suspension refers to a name, and still holds the mail of a removed account. */
   private void checkNotSuspended(String name) {
-    if (suspended.get().find(SuspensionTarget.Kind.ACCOUNT, name).isPresent()
+    if (queue.cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, name).isPresent()
         && !accounts.exists(name)) {
       throw new IllegalArgumentException(
           "the name "
@@ -115,18 +191,9 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
     }
   }
 
-  private void checkReturnPathDomain(String domain) {
-    if (!domain.isEmpty() && document.get().flatMap(current -> current.reports()).isEmpty()) {
-      throw new IllegalArgumentException(
-          "the return path domain "
-              + domain
-              + " needs the section reports in the cluster document; add it first with \"mailraft config apply\", or remove the domain with --return-path-domain ''");
-    }
-  }
-
   private void checkOwnZone(String zone) {
     if (!zone.isEmpty()
-        && document.get().filter(current -> current.zones().containsKey(zone)).isEmpty()) {
+        && queue.settings().filter(current -> current.zones().containsKey(zone)).isEmpty()) {
       throw new IllegalArgumentException(
           "the cluster document has no zone "
               + zone
@@ -140,9 +207,64 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
     ErrorStatus.respond(
         observer,
         () -> {
-          accounts.remove(request.getName());
-          return RemoveAccountResponse.getDefaultInstance();
+          String name = request.getName();
+          String id = accounts.get(name).getId();
+          // The domains go first, because the call can be repeated only while the account exists.
+          List<Domain> owned = domains.removeAccount(id);
+          accounts.remove(name);
+          RemoveAccountResponse.Builder response = RemoveAccountResponse.newBuilder();
+          owned.forEach(domain -> response.addNotices(removalNotice(domain)));
+          settings()
+              .webhooks()
+              .endpoints()
+              .forEach(
+                  (endpoint, webhook) -> {
+                    if (webhook.events().accounts().contains(name)) {
+                      response.addNotices(
+                          "The webhook %s of the cluster document would get the events of a later account %s; remove it."
+                              .formatted(endpoint, name));
+                    }
+                  });
+          return response.addNotices(holdMail(id)).build();
         });
+  }
+
+  private static String removalNotice(Domain domain) {
+    if (domain.stored().getSelfService()) {
+      return "The domain " + domain.name() + " is removed with its DKIM keys.";
+    }
+    return domain.owners().size() > 1
+        ? "The domain " + domain.name() + " stays with its other owners."
+        : "The domain %s is closed: no account can use it. To delete its DKIM keys: mailraft domain remove %1$s"
+            .formatted(domain.name());
+  }
+
+  /** Holds the open mail of a removed account, and returns a notice. */
+  private String holdMail(String id) {
+    String exact = AccountIds.exact(id);
+    String options = " --account '" + exact + "' --reason removed";
+    // Other nodes accept its mail until they know of the removal.
+    queue.changes().awaitAllNodes();
+    try {
+      var _ =
+          queue
+              .selectionOperations()
+              .create(
+                  CreateOperationRequest.newBuilder()
+                      .setOperation("hold")
+                      .setSelection(Selection.newBuilder().addAccounts(exact))
+                      .setAuthor(Caller.current().name())
+                      .setReason("the account was removed")
+                      .setRun(true)
+                      .build());
+      return "Its open mail, if any, is held. If you release it, it gets no signature of the account's domains, and fails if they have a new owner. To delete it: mailraft message cancel"
+          + options;
+    } catch (QueueException e) {
+      return "Its open mail is not held ("
+          + e.getMessage()
+          + "), and leaves without a signature of its domains. To hold it: mailraft message hold"
+          + options;
+    }
   }
 
   @Override
@@ -150,8 +272,12 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
     ErrorStatus.respond(
         observer,
         () -> {
-          AddKeyResponse added = accounts.addKey(request);
-          AccountInfo account = accounts.get(request.getAccount());
+          Optional<Account> caller = Account.of(ServiceRequestContext.current());
+          AddKeyResponse added =
+              caller.isPresent()
+                  ? accounts.addKey(request, caller.get())
+                  : accounts.addKey(request);
+          AccountInfo account = withDomains(accounts.get(request.getAccount()));
           return added.toBuilder()
               .setUsage(GeneratedCredentials.ofKey(account, added, config).text())
               .build();
@@ -162,10 +288,12 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   public void removeKey(RemoveKeyRequest request, StreamObserver<RemoveKeyResponse> observer) {
     ErrorStatus.respond(
         observer,
-        () -> {
-          accounts.removeKey(request.getAccount(), request.getId());
-          return RemoveKeyResponse.getDefaultInstance();
-        });
+        () ->
+            RemoveKeyResponse.newBuilder()
+                .addAllCreated(
+                    accounts.removeKey(
+                        request.getAccount(), request.getId(), request.getKeepCreated()))
+                .build());
   }
 
   @Override
@@ -193,6 +321,11 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         observer,
         () -> {
           Caller caller = Caller.current();
+          if (!caller.adminPort() && !sessions.settings().passwords()) {
+            throw new AccountException(
+                AccountException.Reason.FORBIDDEN,
+                "with console.passwords: false, only \"mailraft account login\" on a node creates login links");
+          }
           // Without a name, an account gets a session of its own. Its changes must not appear as
           // those of an operator.
           String account =

@@ -5,12 +5,17 @@ import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.admin.check.DeliveryProbes;
 import io.mailraft.admin.check.DomainCheck;
 import io.mailraft.admin.check.DomainMonitor;
+import io.mailraft.admin.check.DomainRecords;
 import io.mailraft.admin.check.HeloNames;
 import io.mailraft.admin.check.RecipientProbe;
+import io.mailraft.admin.check.SendingPlans;
 import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.admin.document.RewritingRpc;
+import io.mailraft.admin.domain.DkimKeyService;
+import io.mailraft.admin.domain.DomainEndpoints;
+import io.mailraft.admin.domain.DomainService;
+import io.mailraft.admin.domain.DomainViews;
 import io.mailraft.admin.http.AdminJsonApi;
-import io.mailraft.admin.http.DomainCheckEndpoint;
 import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TestMessages;
 import io.mailraft.admin.traffic.TrafficService;
@@ -29,7 +34,9 @@ import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.SecurityModule;
+import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.OpenIdClient;
+import io.mailraft.security.domain.DomainVerifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +56,8 @@ public final class AdminModule {
   private final Optional<String> optionNotice;
   private final AuditEntries audit;
   private final RecipientProbe recipientProbe;
-  private final DomainCheck domainCheck;
+  private final DomainVerifier domainVerifier;
+  private final DomainViews domainViews;
   private final DomainMonitor domainMonitor;
   private final ClusterNotices clusterNotices;
 
@@ -83,23 +91,40 @@ public final class AdminModule {
     this.recipientProbe =
         new RecipientProbe(context.node(), probes, delivery, queue, context.router());
     HeloNames heloNames = new HeloNames(context.node(), context.helo(), queue.entries());
-    this.domainCheck =
-        DomainCheck.of(
-            delivery.dns(),
+    Authenticator accounts = policy.access().authenticator();
+    SendingPlans plans =
+        new SendingPlans(
+            queue, context.router(), heloNames, security.domains(), accounts::accounts);
+    DomainCheck domainCheck = DomainCheck.of(delivery::authoritativeLookups, plans);
+    String reportHost =
+        context.config().reportListener().orElse(context.config().smtp().getFirst()).hostname();
+    this.domainVerifier =
+        new DomainVerifier(
+            security.domains(),
+            delivery::authoritativeLookups,
+            policy.access().accounts()::isCertainlyRemoved,
             queue,
-            context.router(),
-            heloNames,
-            security.dkimKeys(),
-            policy.access().authenticator()::accounts);
+            context.clock());
+    this.domainViews =
+        new DomainViews(
+            security.domains().store(),
+            new DomainRecords(delivery::authoritativeLookups, plans, reportHost),
+            domainCheck,
+            domainVerifier,
+            accounts);
     this.domainMonitor =
         new DomainMonitor(domainCheck, heloNames, queue, context.clock(), context.metrics());
-    policy.access().sessions().follow(queue::settings);
     this.clusterNotices = new ClusterNotices(version, queue);
   }
 
   /** Returns the audit log. */
   public AuditEntries audit() {
     return audit;
+  }
+
+  /** Returns the check of the DNS records of domains. */
+  public DomainVerifier domainVerifier() {
+    return domainVerifier;
   }
 
   /** Adds the sender domain of a message to those that are checked daily. Does not block. */
@@ -150,7 +175,6 @@ public final class AdminModule {
                 context.config(),
                 context.router(),
                 policy.access().authenticator(),
-                domainCheck,
                 recipientProbe,
                 context.replies(),
                 rewritingTrial()),
@@ -162,7 +186,8 @@ public final class AdminModule {
                 security.joins().tokens(),
                 security.joins().rotations()),
             new SecretService(security.secrets()),
-            new DkimKeyService(security.dkimKeys()),
+            new DomainService(security.domains(), domainViews, policy.access().authenticator()),
+            new DkimKeyService(security.domains(), domainViews),
             backups,
             new SuppressionService(policy.suppressionList(), policy.suppressionAccounts()),
             traffic,
@@ -173,8 +198,9 @@ public final class AdminModule {
                 policy.access().sessions(),
                 audit,
                 context.config(),
-                queue::settings,
-                () -> queue.cluster().targets())),
+                queue,
+                security.domains(),
+                domainViews)),
         audit,
         NodeData.of(queue.freshness(), queue.changes()));
   }
@@ -223,7 +249,7 @@ public final class AdminModule {
         new AdminJsonApi(services.forAccounts(), api.shared().context().heap(), api.liveStreams());
     json.register(server);
     api.register(server, json.openApi()::addTo);
-    DomainCheckEndpoint.register(server, api.shared(), domainCheck);
+    new DomainEndpoints(api, security.domains(), domainViews).register(server);
     new SessionCalls(
             policy.access().sessions(),
             (account, address) -> audit.add(account, address, "begin session", account))

@@ -3,16 +3,12 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
-import io.mailraft.admin.check.DomainCheck;
 import io.mailraft.admin.check.RecipientProbe;
-import io.mailraft.admin.diagnose.CheckRpc;
 import io.mailraft.admin.diagnose.ProbeRpc;
 import io.mailraft.admin.diagnose.RouteRpc;
 import io.mailraft.admin.document.ReplyRpc;
 import io.mailraft.admin.document.RewritingRpc;
 import io.mailraft.admin.document.ScriptRpc;
-import io.mailraft.api.admin.CheckDomainRequest;
-import io.mailraft.api.admin.CheckDomainResponse;
 import io.mailraft.api.admin.DiagnosticsGrpc;
 import io.mailraft.api.admin.ProbeRequest;
 import io.mailraft.api.admin.ProbeResponse;
@@ -36,7 +32,6 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private final MailraftConfig config;
   private final Supplier<Router> router;
   private final Authenticator accounts;
-  private final CheckRpc check;
   private final ProbeRpc probe;
   private final ReplyRpc replies;
   private final RewritingRpc rewriting;
@@ -52,14 +47,12 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
       MailraftConfig config,
       Supplier<Router> router,
       Authenticator accounts,
-      DomainCheck check,
       RecipientProbe probe,
       RuleClassifier replies,
       RewritingRpc rewriting) {
     this.config = config;
     this.router = router;
     this.accounts = accounts;
-    this.check = new CheckRpc(check);
     this.probe = new ProbeRpc(probe);
     this.replies = new ReplyRpc(replies);
     this.rewriting = rewriting;
@@ -72,12 +65,6 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
         () ->
             new RouteRpc(config.smtp(), router.get(), accounts::account, accounts::reservations)
                 .handle(request));
-  }
-
-  @Override
-  public void checkDomain(
-      CheckDomainRequest request, StreamObserver<CheckDomainResponse> observer) {
-    respond(observer, () -> check.handle(request));
   }
 
   @Override

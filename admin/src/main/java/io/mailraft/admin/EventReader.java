@@ -15,7 +15,6 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.hook.EventFilter;
 import io.mailraft.config.hook.EventTypes;
-import io.mailraft.config.quota.Quotas;
 import io.mailraft.feedback.webhook.EventSelector;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.QueueMessages;
@@ -103,7 +102,7 @@ final class EventReader {
     return new EventFilter(
         request.getTypesList().stream().map(EventTypes::parse).toList(),
         request.getZonesList(),
-        request.getAccountsList().stream().map(Quotas::account).toList(),
+        request.getAccountsList(),
         request.getTagsList());
   }
 

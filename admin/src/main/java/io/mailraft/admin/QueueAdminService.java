@@ -39,7 +39,6 @@ import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.queue.selection.SelectionList;
 import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
-import io.mailraft.runtime.flow.AccountIds;
 import java.time.InstantSource;
 import java.util.Locale;
 import java.util.NoSuchElementException;
@@ -66,7 +65,15 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   @Override
   public void summarizeQueue(
       SummarizeQueueRequest request, StreamObserver<SummarizeQueueResponse> observer) {
-    respond(observer, () -> views.summarize(request));
+    respond(
+        observer,
+        () ->
+            views.summarize(
+                request.hasSelection()
+                    ? request.toBuilder()
+                        .setSelection(queue.accounts().withIds(request.getSelection()))
+                        .build()
+                    : request));
   }
 
   @Override
@@ -76,7 +83,8 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   }
 
   private ListDeliveriesResponse list(ListDeliveriesRequest request) {
-    DeliverySelection selection = DeliverySelection.of(request.getSelection(), clock.millis());
+    DeliverySelection selection =
+        DeliverySelection.of(queue.accounts().withIds(request.getSelection()), clock.millis());
     SelectionList.Page page =
         queue.selections().page(selection, request.getCursor(), limit(request.getLimit()));
     ListDeliveriesResponse.Builder response =
@@ -85,7 +93,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
     return response.build();
   }
 
-  private static SelectedDelivery delivery(Row row) {
+  private SelectedDelivery delivery(Row row) {
     Envelope envelope = row.message().getEnvelope();
     StoredDelivery delivery = row.delivery();
     return SelectedDelivery.newBuilder()
@@ -94,7 +102,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         .setSender(envelope.getSender())
         .setRecipient(delivery.getAddress())
         .setSubject(envelope.getSubject())
-        .setAccount(MessageOwner.of(envelope).map(AccountIds::name).orElse(""))
+        .setAccount(MessageOwner.of(envelope).map(queue.accounts()::label).orElse(""))
         .setZone(delivery.getZone())
         .setDomain(delivery.getDomain())
         .setSite(DeliverySelection.host(delivery))
@@ -127,7 +135,10 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         observer,
         () -> {
           check(request.getAuthor(), request.getReason(), request.getZone(), request.getText());
-          return operations.create(request);
+          return operations.create(
+              request.toBuilder()
+                  .setSelection(queue.accounts().withIds(request.getSelection()))
+                  .build());
         });
   }
 

@@ -6,6 +6,8 @@ import com.google.api.AnnotationsProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.mailraft.admin.domain.DkimKeyService;
+import io.mailraft.admin.domain.DomainService;
 import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TrafficService;
 import io.mailraft.api.admin.Access;
@@ -27,6 +29,7 @@ final class AdminMethodsTest {
           ClusterService.class,
           DiagnosticsService.class,
           DkimKeyService.class,
+          DomainService.class,
           DocumentService.class,
           NodeService.class,
           QueueAdminService.class,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.server.Server;
@@ -119,7 +120,14 @@ class AdminServicesTest {
   @BeforeAll
   static void start() {
     AdminServices services =
-        new AdminServices(List.of(new Calls(), new Documents(), new Secrets()), AUDIT::add, DATA);
+        new AdminServices(
+            List.of(new Calls(), new Documents(), new Secrets()),
+            entry -> {
+              if (!(entry.request() instanceof Empty)) {
+                AUDIT.add(entry);
+              }
+            },
+            DATA);
     server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

@@ -111,6 +111,7 @@ public final class ConfigLoader {
     Optional<SmtpConfig> reportListener = ListenerReader.reportListener(root);
     HttpConfig http =
         ListenerReader.http(root.section("http"), access.usersFile().isPresent(), smtp);
+    Optional<HttpConfig> consoleListener = ListenerReader.consoleListener(root, http);
     Optional<MetricsConfig> metrics = ListenerReader.metrics(root.section("metrics"));
     Optional<UnsubscribeListenerConfig> unsubscribeListener =
         ListenerReader.unsubscribeListener(root);
@@ -132,6 +133,7 @@ public final class ConfigLoader {
             smtp,
             reportListener,
             http,
+            consoleListener,
             metrics,
             unsubscribeListener,
             admin,

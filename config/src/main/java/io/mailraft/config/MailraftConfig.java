@@ -27,6 +27,8 @@ import java.util.Optional;
  * @param smtp SMTP listeners, in the order of the file, with distinct names; at least one
  * @param reportListener SMTP listener for bounces and complaints
  * @param http HTTP listener
+ * @param consoleListener listener for the web console and the admin API; empty if they use {@code
+ *     http}
  * @param metrics listener for metrics and health checks
  * @param unsubscribeListener public listener for one-click unsubscriptions
  * @param admin gRPC admin listener
@@ -44,6 +46,7 @@ public record MailraftConfig(
     List<SmtpConfig> smtp,
     Optional<SmtpConfig> reportListener,
     HttpConfig http,
+    Optional<HttpConfig> consoleListener,
     Optional<MetricsConfig> metrics,
     Optional<UnsubscribeListenerConfig> unsubscribeListener,
     AdminConfig admin,

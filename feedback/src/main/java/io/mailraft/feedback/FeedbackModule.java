@@ -1,12 +1,14 @@
 package io.mailraft.feedback;
 
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.rewriting.SrsSettings;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.feedback.log.DeliveryLog;
+import io.mailraft.feedback.notification.DomainRights;
 import io.mailraft.feedback.notification.NotificationSender;
 import io.mailraft.feedback.quota.QuotaMonitor;
 import io.mailraft.feedback.report.ComplaintEndpoint;
@@ -34,15 +36,20 @@ import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.Reservations;
 import io.mailraft.security.auth.Authenticator;
+import io.mailraft.security.domain.DkimKeySelector;
+import io.mailraft.security.domain.DomainStore;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Creates, starts and stops the parts of a node that report the results of mail to its senders. */
 public final class FeedbackModule implements AutoCloseable {
   private final NodeContext context;
+  private final DomainStore domains;
+  private final Predicate<Envelope> isSenderGone;
   private final SignedReturnPaths returnPaths;
   private final SrsSenders forwardedSenders;
   private final AccountWebhooks accountWebhooks;
@@ -66,7 +73,14 @@ public final class FeedbackModule implements AutoCloseable {
       SecurityModule security,
       PolicyModule policy,
       SignedReturnPaths returnPaths,
+      DkimKeySelector signingKeys,
       DnsResolver dns) {
+    this.domains = security.domains().store();
+    DomainRights rights = signingKeys::hasRight;
+    this.isSenderGone =
+        message ->
+            policy.access().accounts().isCertainlyRemoved(message.getUser())
+                || rights.hasLostDomain(message);
     this.context = context;
     this.returnPaths = returnPaths;
     this.forwardedSenders = policy.forwardedSenders();
@@ -79,6 +93,7 @@ public final class FeedbackModule implements AutoCloseable {
             policy.access().accounts(),
             () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
             clock);
+    policy.access().accounts().register(accountWebhooks);
     WebhookClient client =
         new WebhookClient(
             dns,
@@ -112,7 +127,7 @@ public final class FeedbackModule implements AutoCloseable {
             context.config(),
             sharedZones,
             forwardedSenders::isForwarded,
-            policy.access().authenticator()::reservations,
+            rights,
             clock,
             context.metrics());
     this.reports = new ReportRecorder(queue, context.replies(), policy.automaticSuppression());
@@ -141,12 +156,17 @@ public final class FeedbackModule implements AutoCloseable {
               forwardedSenders,
               context.queue(),
               reports,
-              sharedZones);
+              sharedZones,
+              isSenderGone);
       ingress.addReportListener(
           listener.get(),
           new ReportSubmission(uploads, processor),
           new ReportRecipients(
-              this::reportSettings, returnPaths, forwardedSenders, listener.get().postmaster()));
+              this::reportSettings,
+              returnPaths,
+              forwardedSenders,
+              domains::isReturnPathDomain,
+              listener.get().postmaster()));
     }
   }
 

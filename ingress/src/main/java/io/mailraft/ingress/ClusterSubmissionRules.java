@@ -49,10 +49,10 @@ public record ClusterSubmissionRules(
   }
 
   @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
-      throws QueueException {
+  public QuotaReservation charge(
+      String account, Set<String> senderDomains, int recipients, long bytes) throws QueueException {
     try {
-      QuotaReservation reservation = queue.charge(account, senderDomains, recipients);
+      QuotaReservation reservation = queue.charge(account, senderDomains, recipients, bytes);
       senderDomains.forEach(onDomain);
       return reservation;
     } catch (QueueException e) {
@@ -84,5 +84,10 @@ public record ClusterSubmissionRules(
   @Override
   public Restriction restriction(String account) {
     return queue.senderActions().restriction(account);
+  }
+
+  @Override
+  public boolean untrustedAccounts() {
+    return queue.settings().filter(ClusterDocumentSettings::untrustedAccounts).isPresent();
   }
 }

@@ -10,6 +10,7 @@ import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
+import io.mailraft.ingress.http.v1.AccountEndpoint;
 import io.mailraft.ingress.http.v1.KeyEndpoints;
 import io.mailraft.ingress.http.v1.SelfService;
 import io.mailraft.ingress.http.v1.V1Api;
@@ -32,6 +33,7 @@ public final class HttpApi implements AutoCloseable {
   /** Limit of open pages of the web console. */
   private static final int LIVE_STREAMS_MAX = 100;
 
+  private final QueueMessages queue;
   private final BlockingCalls calls;
   private final BlockingCalls liveStreams;
   private final SubmissionEndpoints shared;
@@ -45,7 +47,7 @@ public final class HttpApi implements AutoCloseable {
   HttpApi(
       NodeContext node, PolicyModule policy, SubmissionPath path, SuppressionAccess.Audit audit) {
     MailraftConfig config = node.config();
-    QueueMessages queue = node.queue();
+    queue = node.queue();
     AccessControl access = policy.access();
     HeapBudget budget = path.heap();
     HttpSubmissionContext context =
@@ -65,7 +67,8 @@ public final class HttpApi implements AutoCloseable {
             context,
             policy.spool(),
             () -> open,
-            new QueueAccess(queue, config.http(), access.authenticator()::hasExternalAccounts));
+            new QueueAccess(
+                queue, config.http(), access.authenticator()::hasExternalAccounts, audit));
     SuppressionAccess suppressionAccess =
         new SuppressionAccess(
             policy.suppressionList(),
@@ -74,7 +77,7 @@ public final class HttpApi implements AutoCloseable {
             access.authenticator()::hasExternalAccounts,
             access::hasAccounts,
             audit);
-    zoneMta = new ZoneMtaApi(shared, node.router(), suppressionAccess, audit);
+    zoneMta = new ZoneMtaApi(shared, node.router(), suppressionAccess);
     v1 = new V1Api(shared, node.router(), suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
@@ -97,6 +100,7 @@ public final class HttpApi implements AutoCloseable {
     events.register(server);
     resend.register(server);
     KeyEndpoints.register(server, selfService);
+    AccountEndpoint.register(server, shared, queue);
   }
 
   /** Returns the common parts of the calls with which accounts manage their keys and webhooks. */

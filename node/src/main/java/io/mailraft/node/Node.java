@@ -1,5 +1,6 @@
 package io.mailraft.node;
 
+import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.admin.AdminModule;
 import io.mailraft.admin.AdminServices;
 import io.mailraft.admin.check.DeliveryProbes;
@@ -18,6 +19,8 @@ import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Claim;
@@ -54,7 +57,6 @@ import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.http.AccessTokens;
 import io.mailraft.policy.poison.DeliveryWork;
-import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.health.FaultCause;
@@ -73,7 +75,7 @@ import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.ClientConnection;
-import io.mailraft.security.dkim.DkimKeySelector;
+import io.mailraft.security.domain.DkimKeySelector;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -88,6 +90,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -193,17 +196,27 @@ public final class Node implements AutoCloseable {
 
     Authenticator accounts = policy.access().authenticator();
     queue.useWeights(account -> accounts.policy(account).weight());
-    queue.senderActions().ignoreReplacedAccounts(accounts::isReplaced);
+    queue.useAccounts(accounts.directory());
+    accounts.follow(security.domains().store(), queue::settings);
+    policy.access().accounts().register(security.domains());
+    Predicate<Claim> isForwarded =
+        claim -> policy.forwardedSenders().isForwarded(claim.message().sender(), claim.zone());
+    DkimKeySelector signingKeys = security.createKeySelector(isForwarded, accounts::hasAnyDomain);
     SignedReturnPaths returnPaths =
-        new SignedReturnPaths(queue::settings, security.secrets(), clock, accounts::policy);
+        new SignedReturnPaths(queue::settings, security.secrets(), clock, isForwarded);
     DeliveryProbes probes = new DeliveryProbes(policy.automaticSuppression());
-    this.delivery = createDelivery(context, returnPaths, probes);
+    this.delivery = createDelivery(context, returnPaths, signingKeys, probes);
+    delivery
+        .addressCheck()
+        .refusePrivateNetworksIf(
+            () -> queue.settings().filter(ClusterDocumentSettings::untrustedAccounts).isPresent());
     this.nextHops = new NextHopAdapter(queue, delivery.nextHops(), metrics);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
     queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
     queue.health().faults().reportFullZones(delivery::fullZones);
     queue.health().faults().reportZonesWithoutSource(() -> delivery.zonesWithoutSource().keySet());
-    this.feedback = new FeedbackModule(context, security, policy, returnPaths, delivery.dns());
+    this.feedback =
+        new FeedbackModule(context, security, policy, returnPaths, signingKeys, delivery.dns());
     this.claimPath = policy.createClaimPath(delivery, feedback.unsubscribeLinks()::addTo);
     this.admin =
         new AdminModule(
@@ -256,11 +269,11 @@ public final class Node implements AutoCloseable {
   }
 
   private DeliveryEngine createDelivery(
-      NodeContext context, SignedReturnPaths returnPaths, OutcomeSink outcomes) throws IOException {
-    SrsSenders forwarded = policy.forwardedSenders();
-    DkimKeySelector signingKeys =
-        security.createKeySelector(
-            claim -> forwarded.isForwarded(claim.message().sender(), claim.zone()));
+      NodeContext context,
+      SignedReturnPaths returnPaths,
+      SigningKeySelector signingKeys,
+      OutcomeSink outcomes)
+      throws IOException {
     DemandAdapter demand = new DemandAdapter(queue);
     return new DeliveryEngine(
         new DeliverySettings(
@@ -274,7 +287,7 @@ public final class Node implements AutoCloseable {
                 new ReplicatedStsPolicies(queue.entries(), context.clock()),
                 HTTPS_PORT,
                 new AccessTokens(context.httpClients(), security.secrets())),
-            new EnvelopeSenders(returnPaths, forwarded, queue::settings),
+            new EnvelopeSenders(returnPaths, policy.forwardedSenders(), queue::settings),
             context.clock()),
         new QueueConnection(
             adapter,
@@ -284,17 +297,9 @@ public final class Node implements AutoCloseable {
             demand,
             new RefusalAdapter(context.node(), queue),
             new ReachabilityAdapter(context.node(), queue)),
-        new SigningContentConverter(
-            unlessZoneIsUnsigned(signingKeys), work, context.clock(), metrics),
+        new SigningContentConverter(signingKeys, work, context.clock(), metrics),
         replies,
         metrics);
-  }
-
-  private SigningKeySelector unlessZoneIsUnsigned(SigningKeySelector keys) {
-    return claim ->
-        queue.settings().filter(document -> !document.identity(claim.zone()).signs()).isPresent()
-            ? new SigningKeySelector.Selection(List.of(), "the zone has dkim: false")
-            : keys.select(claim);
   }
 
   private List<ClientConnection> clientConnections() {
@@ -375,7 +380,7 @@ public final class Node implements AutoCloseable {
         "outage-tests", OutageRecovery.INTERVAL, () -> queue.testOutages(delivery::isReady));
     policy.start();
     IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
-    security.startDkimTasks(background, delivery.dns(), directory.resolve("keys"));
+    security.startDkimTasks(background, admin.domainVerifier(), directory.resolve("keys"));
     feedback.startKeys();
     feedback.readWebhooks();
     ingress.start(tasks);
@@ -396,6 +401,11 @@ public final class Node implements AutoCloseable {
    */
   private HttpServers openHttp() throws IOException {
     AdminServices services = admin.createServices(settings::inForce, uploads, rules);
+    Consumer<ServerBuilder> routes =
+        server -> {
+          admin.register(server, ingress.api(), services);
+          feedback.register(server, ingress.api());
+        };
     HttpServers servers =
         new HttpServers(
             config.http(),
@@ -405,11 +415,14 @@ public final class Node implements AutoCloseable {
             metrics,
             health(),
             policy.access().security(config.http().tls()),
-            routes -> {
-              admin.register(routes, ingress.api(), services);
-              feedback.register(routes, ingress.api());
-            });
+            config.consoleListener().isPresent()
+                ? routes.andThen(HttpServers::excludeOperators)
+                : routes);
     http = Optional.of(servers);
+    if (config.consoleListener().isPresent()) {
+      HttpConfig console = config.consoleListener().get();
+      servers.openConsole(console, policy.access().security(console.tls()), routes);
+    }
     if (config.metrics().isPresent()) {
       servers.openMetrics(config.metrics().get());
     }

@@ -5,6 +5,7 @@ import io.mailraft.api.client.UnreachableException;
 import io.mailraft.ops.account.AccountCommand;
 import io.mailraft.ops.account.AuditCommand;
 import io.mailraft.ops.account.DkimCommand;
+import io.mailraft.ops.account.DomainCommand;
 import io.mailraft.ops.account.QuotaCommand;
 import io.mailraft.ops.account.SecretCommand;
 import io.mailraft.ops.backup.BackupCommand;
@@ -21,7 +22,6 @@ import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
-import io.mailraft.ops.diagnose.CheckCommand;
 import io.mailraft.ops.diagnose.ProbeCommand;
 import io.mailraft.ops.diagnose.RouteCommand;
 import io.mailraft.ops.diagnose.SendCommand;
@@ -79,6 +79,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       BackupCommand.class,
       RestoreCommand.class,
       ExportCommand.class,
+      DomainCommand.class,
       DkimCommand.class,
       SecretCommand.class,
       WebhookCommand.class,
@@ -88,7 +89,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ProbeCommand.class,
       SendCommand.class,
       TraceCommand.class,
-      CheckCommand.class,
       MessageCommand.class,
       EventsCommand.class,
       LogCommand.class,

@@ -39,7 +39,7 @@ public sealed interface LoginResult {
     }
 
     /**
-     * Returns a login that can use only these sender domains, also if they are reserved.
+     * Returns a login that can use only these sender domains, as if it owned them.
      *
      * @param allowed patterns like {@code example.com} and {@code *.example.com}; at least one
      */

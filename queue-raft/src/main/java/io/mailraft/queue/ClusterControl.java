@@ -2,9 +2,11 @@ package io.mailraft.queue;
 
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.quota.Quotas;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.ClusterDocuments;
@@ -67,4 +69,15 @@ public interface ClusterControl {
    * @throws QueueException if no majority committed the event in time, or a node is too old
    */
   void addClusterEvent(AddClusterEvent event) throws QueueException;
+
+  /** Returns the accounts of the cluster. */
+  AccountDirectory accounts();
+
+  /** Returns the quotas of the cluster document and of the accounts. */
+  default Quotas quotas() {
+    return settings()
+        .map(ClusterDocumentSettings::quotas)
+        .orElse(Quotas.NONE)
+        .withStored(accounts().quota());
+  }
 }

@@ -16,7 +16,6 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.claim.ClaimReceiver;
 import io.mailraft.queue.claim.ClaimReceivers;
@@ -31,6 +30,7 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.grants.SlotRequestThread;
 import io.mailraft.queue.health.FaultCause;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
@@ -352,8 +352,15 @@ public final class Queue
     return assignments.settings();
   }
 
-  private Quotas quotas() {
-    return settings().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE);
+  /** Sets the accounts. Call before the start. */
+  public void useAccounts(AccountDirectory accounts) {
+    replicas.useAccounts(accounts);
+    senderActions.ignoreReplacedAccounts(accounts::isReplaced);
+  }
+
+  @Override
+  public AccountDirectory accounts() {
+    return replicas.accounts();
   }
 
   private MessageIdGenerator messageIdGenerator(
@@ -410,7 +417,8 @@ public final class Queue
                     ? changes.answer(question.getChange())
                     : host.answer(question)),
         lease::setPaused);
-    tasks.every("data-erasure", DataErasure.INTERVAL, erasure::eraseIfDue);
+    tasks.every(
+        "data-erasure", DataErasure.INTERVAL, () -> erasure.eraseIfDue(journal::eraseConfirmed));
     tasks.every("membership", MembershipTask.INTERVAL, members::review);
     tasks.every("suspensions", SUSPENSION_CHECK_INTERVAL, suspensions::tidyIfLeading);
     tasks.every("automatic-actions", ACTION_CHECK_INTERVAL, actions::tidyIfLeading);
@@ -483,10 +491,10 @@ public final class Queue
   }
 
   @Override
-  public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
-      throws QueueException {
+  public QuotaReservation charge(
+      String account, Set<String> senderDomains, int recipients, long bytes) throws QueueException {
     checkAccount(AccountIds.userName(account));
-    return quotaClient.take(account, senderDomains, recipients);
+    return quotaClient.take(account, senderDomains, recipients, bytes);
   }
 
   @Override

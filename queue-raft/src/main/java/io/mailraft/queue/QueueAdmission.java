@@ -32,11 +32,12 @@ public interface QueueAdmission extends ClusterControl {
    *     none, in which case no account quota applies
    * @param senderDomains domains in the form of {@link io.mailraft.config.value.DomainName}
    * @param recipients number of deliveries of the message
+   * @param bytes size of the message
    * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended, {@code
    *     OVER_QUOTA} if a quota is exhausted in the current window; with the reasons of {@link
    *     MessageSubmission#begin} if the control leader does not answer in time
    */
-  QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
+  QuotaReservation charge(String account, Set<String> senderDomains, int recipients, long bytes)
       throws QueueException;
 
   /**

@@ -83,7 +83,9 @@ public interface QueueMessages extends ClusterControl {
    */
   default GetStatisticsResponse statistics(
       GetStatisticsRequest request, OwnerFilter owner, ReadMeter meter) {
-    return new StatisticsQuery(entries(), request, owner, meter, clusterClock().instant()).read();
+    return new StatisticsQuery(
+            entries(), accounts(), request, owner, meter, clusterClock().instant())
+        .read();
   }
 
   /** Returns the weight of the account with an id. */

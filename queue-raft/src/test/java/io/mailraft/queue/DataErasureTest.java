@@ -65,6 +65,7 @@ class DataErasureTest {
   @Test
   void i17_delivered_content_leaves_all_files_within_a_day_and_open_mail_stays() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 1).startAll()) {
+      cluster.running().forEach(node -> cluster.sink(node).manner(Sink.Manner.DELIVER));
       Queue queue = cluster.queue("n1");
       byte[] small = content(1_000);
       byte[] large = content(50_000);
@@ -102,6 +103,13 @@ class DataErasureTest {
             "no file has the content of " + delivered.length + " bytes",
             () -> filesWith(delivered).isEmpty());
       }
+
+      QueueCluster.await(
+          "the journals are empty",
+          () ->
+              cluster.running().stream()
+                  .map(node -> cluster.data(node).resolve("outcomes").toFile())
+                  .allMatch(file -> file.isFile() && file.length() == 0));
 
       cluster.running().forEach(cluster::stop);
       cluster.startAll();

@@ -1,16 +1,17 @@
 package io.mailraft.security;
 
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.runtime.task.PeriodicTasks;
-import io.mailraft.security.dkim.DkimKeySelector;
-import io.mailraft.security.dkim.DkimKeys;
-import io.mailraft.security.dkim.DkimTasks;
-import io.mailraft.security.dkim.ProvidedKeys;
+import io.mailraft.security.domain.DkimKeySelector;
+import io.mailraft.security.domain.DkimKeys;
+import io.mailraft.security.domain.DkimTasks;
+import io.mailraft.security.domain.DomainStore;
+import io.mailraft.security.domain.DomainVerifier;
+import io.mailraft.security.domain.Domains;
+import io.mailraft.security.domain.ProvidedKeys;
 import io.mailraft.security.join.NodeJoins;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -25,11 +26,10 @@ import java.util.function.Predicate;
 public final class SecurityModule {
   private final String node;
   private final ClusterMembership queue;
-  private final InstantSource clock;
   private final SecretsKey secretsKey;
   private final SecretsKeyAgreement agreement;
   private final SecretStore secrets;
-  private final DkimKeys dkimKeys;
+  private final Domains domains;
   private final ProvidedKeys providedKeys;
   private final NodeJoins joins;
 
@@ -42,7 +42,6 @@ public final class SecurityModule {
       throws IOException {
     this.node = config.node().id();
     this.queue = queue;
-    this.clock = clock;
     this.secretsKey = SecretsKey.open(config.secretsKeyFile());
     this.agreement =
         new SecretsKeyAgreement(
@@ -52,7 +51,10 @@ public final class SecurityModule {
             queue.entries(),
             this::liveNodes);
     this.secrets = new SecretStore(secretsKey, agreement, queue.entries());
-    this.dkimKeys = new DkimKeys(secretsKey, agreement, queue.entries(), clock);
+    DomainStore store = new DomainStore(queue.entries());
+    this.domains =
+        new Domains(
+            store, new DkimKeys(secretsKey, agreement, store, clock), queue::settings, clock);
     this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue.entries(), clock);
     this.joins = new NodeJoins(config, queue, secretsKey, agreement);
   }
@@ -65,20 +67,12 @@ public final class SecurityModule {
   }
 
   /**
-   * Creates the selector of the keys that sign a delivery. Call before the queue is started.
-   *
-   * @param isForwarded returns whether a delivery belongs to mail from outside that is forwarded
+   * Creates the selector of the keys that sign a delivery, with parameters as for its constructor.
    */
-  public DkimKeySelector createKeySelector(Predicate<Claim> isForwarded) {
-    DkimKeySelector signingKeys =
-        new DkimKeySelector(
-            dkimKeys,
-            providedKeys,
-            () -> queue.settings().flatMap(ClusterDocumentSettings::dkimProvider),
-            isForwarded,
-            node);
-    queue.entries().onChange(DkimKeys.NAMESPACE, signingKeys);
-    return signingKeys;
+  public DkimKeySelector createKeySelector(
+      Predicate<Claim> isForwarded, Predicate<String> hasAnyDomain) {
+    return new DkimKeySelector(
+        domains, providedKeys, queue::settings, isForwarded, hasAnyDomain, node);
   }
 
   /**
@@ -86,8 +80,8 @@ public final class SecurityModule {
    *
    * @param directory directory of key files; may be missing
    */
-  public void startDkimTasks(PeriodicTasks tasks, DnsResolver dns, Path directory) {
-    new DkimTasks(dkimKeys, providedKeys, agreement, queue.entries(), dns, directory, clock)
+  public void startDkimTasks(PeriodicTasks tasks, DomainVerifier verifier, Path directory) {
+    new DkimTasks(domains, providedKeys, agreement, queue.entries(), verifier, directory)
         .start(tasks);
   }
 
@@ -101,9 +95,9 @@ public final class SecurityModule {
     return secrets;
   }
 
-  /** Returns the DKIM keys of the cluster. */
-  public DkimKeys dkimKeys() {
-    return dkimKeys;
+  /** Returns the sender domains of the cluster. */
+  public Domains domains() {
+    return domains;
   }
 
   /** Returns the DKIM keys that applications provide for single messages. */

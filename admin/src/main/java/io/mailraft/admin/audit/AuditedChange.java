@@ -17,6 +17,7 @@ import io.mailraft.api.admin.AddShardsRequest;
 import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.ChangeDomainRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
@@ -134,9 +135,13 @@ record AuditedChange(String action, String target, String settings, String reaso
   }
 
   private static String settings(AuditLog.Entry call) {
+    if (call.request() instanceof ChangeDomainRequest domain && domain.hasOwners()) {
+      return domain.getOwners().getAccountsCount() == 0
+          ? "no accounts"
+          : fields(domain.getOwners());
+    }
     if (call.request() instanceof SetAccountRequest set) {
-      return fields(
-          set.getAccount().toBuilder().clearName().clearKeys().clearLosingAccess().build());
+      return fields(set.getAccount().toBuilder().clearName().clearKeys().clearNotices().build());
     }
     return call.response().orElse(call.request()) instanceof AddKeyResponse added
         ? "key " + fields(added.getKey())

@@ -24,7 +24,8 @@ public record Caller(String name, Set<Role> roles, InetAddress address, boolean 
 
   public static final Context.Key<Caller> KEY = Context.key("caller");
 
-  private static final Set<Role> ALL = EnumSet.of(Role.SEND, Role.READ, Role.OPERATE, Role.ADMIN);
+  private static final Set<Role> ALL =
+      EnumSet.of(Role.SEND, Role.MANAGE, Role.READ, Role.OPERATE, Role.ADMIN);
 
   public Caller {
     roles = Set.copyOf(roles);

@@ -10,7 +10,6 @@ import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import io.mailraft.queue.store.StoreClosedException;
 import io.mailraft.security.account.AccountException;
-import io.mailraft.security.dkim.DkimKeyException;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.util.NoSuchElementException;
 import org.slf4j.Logger;
@@ -70,7 +69,6 @@ public final class ErrorStatus {
       case IllegalArgumentException _ -> Status.INVALID_ARGUMENT.withDescription(text);
       case NoSuchElementException _ -> Status.NOT_FOUND.withDescription(text);
       case SecretsUnavailableException _ -> Status.FAILED_PRECONDITION.withDescription(text);
-      case DkimKeyException e -> status(e.reason()).withDescription(text);
       case AccountException e -> status(e.reason()).withDescription(text);
       case HookException e ->
           Status.FAILED_PRECONDITION.withDescription(
@@ -86,14 +84,6 @@ public final class ErrorStatus {
         LOG.error("call of the admin API failed with an internal error", thrown);
         yield Status.INTERNAL.withDescription("internal error; the log of the node has details");
       }
-    };
-  }
-
-  private static Status status(DkimKeyException.Reason reason) {
-    return switch (reason) {
-      case INVALID -> Status.INVALID_ARGUMENT;
-      case UNKNOWN -> Status.NOT_FOUND;
-      case EXISTS -> Status.ABORTED;
     };
   }
 

@@ -10,12 +10,15 @@ import io.mailraft.delivery.dkim.SigningKey;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Check that the DKIM records of a domain match its keys, and verify their signatures. */
 final class DkimCheck {
   private static final String TOPIC = "DKIM";
+  private static final String INFIX = "._domainkey.";
 
   private final DnsLookups dns;
 
@@ -26,9 +29,9 @@ final class DkimCheck {
   /**
    * Findings for a domain.
    *
-   * @param passes whether receivers can verify a signature of the domain
+   * @param signers domains whose signatures receivers can verify
    */
-  record Result(List<Finding> findings, boolean passes) {}
+  record Result(List<Finding> findings, Set<String> signers) {}
 
   Result check(String domain, List<ExpectedDkimRecord> keys) {
     if (keys.isEmpty()) {
@@ -36,19 +39,30 @@ final class DkimCheck {
           List.of(
               Finding.fail(
                       TOPIC,
-                      "mail of " + domain + " is not signed: there is no key",
+                      "mail of "
+                          + domain
+                          + " is not signed: there is no key, or its zones have dkim: false",
                       "Gmail, Yahoo and Microsoft reject the mail of bulk senders.")
-                  .remedy("mailraft dkim generate " + domain)),
-          false);
+                  .remedy("mailraft domain add " + domain)),
+          Set.of());
     }
     List<Finding> findings = new ArrayList<>();
-    boolean passes = false;
+    Set<String> signers = new HashSet<>();
     for (ExpectedDkimRecord key : keys) {
       Finding finding = check(key);
       findings.add(finding);
-      passes |= key.signs() && finding.status() == Finding.Status.PASS;
+      if (key.signs() && finding.status() == Finding.Status.PASS) {
+        signers.add(key.name().substring(key.name().lastIndexOf(INFIX) + INFIX.length()));
+      }
     }
-    return new Result(findings, passes);
+    if (keys.stream().noneMatch(ExpectedDkimRecord::signs)) {
+      findings.add(
+          Finding.fail(
+              TOPIC,
+              "mail of " + domain + " is not signed: its key waits for its record",
+              "Gmail, Yahoo and Microsoft reject the mail of bulk senders."));
+    }
+    return new Result(findings, signers);
   }
 
   private Finding check(ExpectedDkimRecord key) {

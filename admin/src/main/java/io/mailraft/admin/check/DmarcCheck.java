@@ -6,12 +6,14 @@ import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import io.mailraft.admin.check.dns.TxtRecord;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.DomainName;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -19,6 +21,10 @@ import java.util.stream.Stream;
  */
 final class DmarcCheck {
   private static final String TOPIC = "DMARC";
+
+  /** Record that meets the requirements of receivers, and refuses no mail. */
+  static final String PROPOSAL = "v=DMARC1; p=none";
+
   private static final String VERSION = "DMARC1";
 
   /** Most labels of a parent domain in the tree walk. */
@@ -33,16 +39,15 @@ final class DmarcCheck {
   }
 
   /** Record and the domain that publishes it: the domain itself or one above it. */
-  private record Found(String domain, Map<String, String> tags) {}
+  private record Found(String domain, String text, Map<String, String> tags) {}
 
   /**
    * Checks a domain.
    *
-   * @param spf whether SPF passes for the domain, if known. SPF is aligned, because the envelope
-   *     sender has the same domain
-   * @param dkim whether the mail is signed for the domain
+   * @param spf whether SPF passes for the domain of each envelope sender, if known
+   * @param dkim domains of the valid signatures
    */
-  List<Finding> check(String domain, Optional<Boolean> spf, boolean dkim) {
+  List<Finding> check(String domain, Map<String, Optional<Boolean>> spf, Set<String> dkim) {
     try {
       List<Finding> findings = new ArrayList<>();
       Optional<Found> found = find(domain, findings);
@@ -63,10 +68,11 @@ final class DmarcCheck {
   }
 
   private static String example(String domain) {
-    return TxtRecord.of("_dmarc." + domain, "v=DMARC1; p=none; rua=mailto:dmarc@" + domain);
+    return TxtRecord.of("_dmarc." + domain, PROPOSAL);
   }
 
-  private List<Finding> check(String domain, Found found, Optional<Boolean> spf, boolean dkim)
+  private List<Finding> check(
+      String domain, Found found, Map<String, Optional<Boolean>> spf, Set<String> dkim)
       throws DnsFailureException {
     Map<String, String> tags = found.tags();
     String name = "_dmarc." + found.domain();
@@ -105,9 +111,40 @@ final class DmarcCheck {
                   + lower);
       policy = lower;
     }
-    return spf.isEmpty()
-        ? List.of(record)
-        : List.of(record, alignment(domain, policy, spf.get(), dkim));
+    if (spf.containsValue(Optional.<Boolean>empty())) {
+      return List.of(record);
+    }
+    boolean spfAligned =
+        spf.entrySet().stream()
+            .allMatch(
+                result ->
+                    result.getValue().orElseThrow()
+                        && isAligned(result.getKey(), domain, found, "aspf"));
+    return List.of(
+        record,
+        alignment(
+            domain,
+            policy,
+            spfAligned,
+            dkim.stream().anyMatch(signer -> isAligned(signer, domain, found, "adkim"))));
+  }
+
+  /**
+   * Returns whether an authenticated domain counts for the From domain, in the mode that a tag
+   * selects.
+   */
+  private static boolean isAligned(String authenticated, String domain, Found found, String tag) {
+    String organization =
+        found.tags().getOrDefault("psd", "").equals("y") ? domain : found.domain();
+    return found.tags().getOrDefault(tag, "r").equals("s")
+        ? authenticated.equals(domain)
+        : DomainName.isWithin(authenticated, organization)
+            || DomainName.isWithin(domain, authenticated);
+  }
+
+  /** Returns the domain whose record applies to a domain, with the text of the record. */
+  Optional<Map.Entry<String, String>> published(String domain) throws DnsFailureException {
+    return find(domain, new ArrayList<>()).map(found -> Map.entry(found.domain(), found.text()));
   }
 
   private static boolean hasReportAddress(Map<String, String> tags) {
@@ -139,7 +176,7 @@ final class DmarcCheck {
           "only " + (spf ? "SPF" : "DKIM") + " passes for " + domain,
           spf
               ? "Forwarded mail fails DMARC, and Gmail requires DKIM of bulk senders."
-              : "Gmail requires SPF of bulk senders, too.");
+              : "Mail whose signature breaks on its way fails DMARC.");
     }
     return Finding.fail(
         TOPIC,
@@ -194,7 +231,7 @@ final class DmarcCheck {
               "Receivers ignore all of them."));
     }
     return records.size() == 1
-        ? Optional.of(new Found(domain, tags(records.getFirst())))
+        ? Optional.of(new Found(domain, records.getFirst(), tags(records.getFirst())))
         : Optional.empty();
   }
 

@@ -1,17 +1,17 @@
 package io.mailraft.admin.check;
 
+import com.google.common.collect.Sets;
 import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.ResolverLookups;
-import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.delivery.route.SystemSource;
+import io.mailraft.delivery.dns.AuthoritativeLookups;
 import io.mailraft.mail.header.HeaderFields;
-import io.mailraft.queue.ClusterControl;
-import io.mailraft.router.Router;
-import io.mailraft.security.account.Account;
-import io.mailraft.security.dkim.DkimKeys;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -19,7 +19,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Check of a sender domain against the published requirements of large receivers. Thread-safe.
@@ -30,58 +29,19 @@ public final class DomainCheck {
   private static final int PARALLEL_MAX = 32;
 
   private final Supplier<DnsLookups> lookups;
-  private final Function<String, List<SenderSource>> sources;
-  private final Function<String, List<ExpectedDkimRecord>> keys;
+  private final Function<String, SendingPlan> plans;
 
   /**
    * @param lookups returns the DNS lookups of one check
-   * @param sources returns the sources that may carry mail of a domain
-   * @param keys returns the records of the DKIM keys that sign mail of a domain
    */
-  DomainCheck(
-      Supplier<DnsLookups> lookups,
-      Function<String, List<SenderSource>> sources,
-      Function<String, List<ExpectedDkimRecord>> keys) {
+  DomainCheck(Supplier<DnsLookups> lookups, Function<String, SendingPlan> plans) {
     this.lookups = lookups;
-    this.sources = sources;
-    this.keys = keys;
+    this.plans = plans;
   }
 
-  /**
-   * Returns the check of a node.
-   *
-   * @param router current routing rules
-   * @param heloNames names in EHLO of the nodes
-   */
-  public static DomainCheck of(
-      DnsResolver dns,
-      ClusterControl queue,
-      Supplier<Router> router,
-      HeloNames heloNames,
-      DkimKeys keys,
-      Supplier<Stream<Account>> accounts) {
-    return new DomainCheck(
-        () -> new ResolverLookups(dns),
-        domain ->
-            queue
-                .assignment()
-                .map(
-                    assignment ->
-                        new SenderSources(
-                                assignment.settings().zones(),
-                                router.get(),
-                                queue.cluster(),
-                                SystemSource.defaults(),
-                                heloNames.node(),
-                                heloNames::of,
-                                accounts
-                                    .get()
-                                    .map(Account::limits)
-                                    .filter(limits -> limits.policy().ownZone().isPresent())
-                                    .toList())
-                            .of(domain))
-                .orElse(List.of()),
-        domain -> ExpectedDkimRecord.of(keys, domain));
+  /** Returns the check of a node. */
+  public static DomainCheck of(Supplier<AuthoritativeLookups> dns, SendingPlans plans) {
+    return new DomainCheck(() -> new ResolverLookups(dns.get()::lookup), plans::of);
   }
 
   /**
@@ -91,8 +51,17 @@ public final class DomainCheck {
    * @param header header section of a message to check; empty for none
    */
   public List<Finding> check(String domain, Optional<HeaderFields> header) {
+    return check(domain, header, () -> {});
+  }
+
+  /**
+   * Like {@link #check(String, Optional)}, with a first step that counts towards the time limit.
+   */
+  public List<Finding> check(String domain, Optional<HeaderFields> header, Runnable first) {
     DnsLookups dns = lookups.get();
-    List<SenderSource> found = sources.apply(domain);
+    first.run();
+    SendingPlan plan = plans.apply(domain);
+    List<SenderSource> found = plan.sources();
     List<Finding> findings = new ArrayList<>();
     if (found.isEmpty()) {
       findings.add(
@@ -105,19 +74,49 @@ public final class DomainCheck {
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("domain-check-", 0).factory())) {
       List<Future<List<Finding>>> ofSources = checkSources(found, dns, threads);
-      Future<SpfCheck.Result> spf = threads.submit(() -> new SpfCheck(dns).check(domain, found));
-      Future<DkimCheck.Result> dkim =
-          threads.submit(() -> new DkimCheck(dns).check(domain, keys.apply(domain)));
-      Future<Finding> mx = threads.submit(() -> new MxCheck(dns).check(domain));
-      List<Finding> dmarc =
-          new DmarcCheck(dns).check(domain, spf.get().passes(), dkim.get().passes());
+      Map<String, Future<SpfCheck.Result>> spf = new TreeMap<>();
+      Map<String, Future<Finding>> mx = new TreeMap<>();
+      plan.envelopes()
+          .forEach(
+              (envelope, used) ->
+                  spf.put(envelope, threads.submit(() -> new SpfCheck(dns).check(envelope, used))));
+      for (String name : Sets.union(Set.of(domain), spf.keySet())) {
+        mx.put(
+            name,
+            threads.submit(
+                () ->
+                    new MxCheck(dns)
+                        .check(
+                            name,
+                            spf.containsKey(name),
+                            plan.reportsDomain().filter(_ -> !name.equals(domain)))));
+      }
+      DkimCheck.Result dkim = new DkimCheck(dns).check(domain, plan.keys());
       for (Future<List<Finding>> ofSource : ofSources) {
         findings.addAll(ofSource.get());
       }
-      findings.addAll(spf.get().findings());
-      findings.addAll(dkim.get().findings());
-      findings.addAll(dmarc);
-      findings.add(mx.get());
+      plan.waitingReturnPath()
+          .ifPresent(
+              own ->
+                  findings.add(
+                      Finding.fail(
+                              "return path",
+                              own
+                                  + " has no MX record that leads to this cluster, or no SPF record",
+                              "Until it has both, the mail has return paths in "
+                                  + plan.reportsDomain().orElseThrow()
+                                  + ".")
+                          .remedy("publish the records that are listed with the domain")));
+      Map<String, Optional<Boolean>> passes = new HashMap<>();
+      for (Map.Entry<String, Future<SpfCheck.Result>> result : spf.entrySet()) {
+        findings.addAll(result.getValue().get().findings());
+        passes.put(result.getKey(), result.getValue().get().passes());
+      }
+      findings.addAll(dkim.findings());
+      findings.addAll(new DmarcCheck(dns).check(domain, passes, dkim.signers()));
+      for (Future<Finding> result : mx.values()) {
+        findings.add(result.get());
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while checking " + domain, e);
@@ -130,7 +129,7 @@ public final class DomainCheck {
 
   /** Returns whether a source that can be checked may carry mail of a domain. */
   boolean hasSources(String domain) {
-    return sources.apply(domain).stream().anyMatch(SenderSource::isPublic);
+    return plans.apply(domain).sources().stream().anyMatch(SenderSource::isPublic);
   }
 
   /** Returns whether one of the checks failed. */

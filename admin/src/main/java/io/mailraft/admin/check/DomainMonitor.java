@@ -141,7 +141,9 @@ public final class DomainMonitor {
               .setText(text.substring(0, Math.min(TEXT_CHARS_MAX, text.length())))
               .build());
       LOG.warn(
-          "domain check failed domain={} failures={}; see mailraft check", domain, failures.size());
+          "domain check failed domain={} failures={}; see mailraft domain check",
+          domain,
+          failures.size());
     }
     return true;
   }

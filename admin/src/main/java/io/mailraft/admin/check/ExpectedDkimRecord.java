@@ -1,7 +1,8 @@
 package io.mailraft.admin.check;
 
 import io.mailraft.delivery.dkim.SigningKey;
-import io.mailraft.security.dkim.DkimKeys;
+import io.mailraft.security.domain.DkimKeys;
+import io.mailraft.security.domain.Domain;
 import java.io.IOException;
 import java.util.List;
 
@@ -24,16 +25,17 @@ record ExpectedDkimRecord(String name, String text, boolean signs, KeyReader pri
     SigningKey read() throws IOException;
   }
 
-  /** Returns the records of the keys for mail of a domain. */
-  static List<ExpectedDkimRecord> of(DkimKeys keys, String domain) {
-    return keys.closest(domain).stream()
+  /** Returns the records of the keys of a domain that sign, or will do so. */
+  static List<ExpectedDkimRecord> of(DkimKeys keys, Domain domain) {
+    return domain.keys().stream()
+        .filter(key -> key.signs() || key.waits())
         .map(
             key ->
                 new ExpectedDkimRecord(
                     key.recordName(),
                     key.stored().getRecord(),
                     key.signs(),
-                    () -> keys.signingKey(key)))
+                    () -> keys.signingKey(domain, key)))
         .toList();
   }
 }

@@ -4,7 +4,9 @@ import io.mailraft.admin.check.dns.DnsFailureException;
 import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 
 /** Check that a sender domain can receive bounces and replies. */
 final class MxCheck {
@@ -17,8 +19,27 @@ final class MxCheck {
     this.dns = dns;
   }
 
-  Finding check(String domain) {
-    String example = domain + ". MX 10 mail." + domain + ".";
+  /**
+   * @param isEnvelope whether envelope senders have the domain; otherwise, only replies depend on
+   *     it
+   * @param reportsDomain for a domain of return paths: the domain whose hosts lead to this cluster
+   */
+  Finding check(String domain, boolean isEnvelope, Optional<String> reportsDomain) {
+    Finding finding = check(domain, reportsDomain);
+    return isEnvelope || finding.status() != Finding.Status.FAIL
+        ? finding
+        : Finding.warn(
+            TOPIC, finding.text(), "Replies bounce, and some receivers treat the mail as spam.");
+  }
+
+  private Finding check(String domain, Optional<String> reportsDomain) {
+    // An invented host would take the mail that arrives now.
+    String example =
+        "publish an MX record for "
+            + domain
+            + (reportsDomain.isPresent()
+                ? " that leads to the listener for reports"
+                : " with the host of its mailboxes");
     try {
       List<String> hosts = dns.lookup(domain, RecordType.MX);
       if (hosts.isEmpty()) {
@@ -33,6 +54,13 @@ final class MxCheck {
       if (hosts.equals(List.of(""))) {
         return Finding.fail(TOPIC, domain + " refuses all mail (null MX)", REJECTED)
             .remedy(example);
+      }
+      if (reportsDomain.isPresent()
+          && Collections.disjoint(hosts, dns.lookup(reportsDomain.get(), RecordType.MX))) {
+        return Finding.warn(
+            TOPIC,
+            domain + " has other MX hosts than " + reportsDomain.get(),
+            "Unless they lead to this cluster, its bounces are lost.");
       }
       List<String> missing = new ArrayList<>();
       for (String host : hosts) {

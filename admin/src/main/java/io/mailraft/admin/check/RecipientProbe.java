@@ -121,7 +121,7 @@ public final class RecipientProbe {
 
   private List<String> mx(String domain) {
     try {
-      return new ResolverLookups(engine.dns()).lookup(domain, RecordType.MX);
+      return new ResolverLookups(engine.dns()::lookupAgain).lookup(domain, RecordType.MX);
     } catch (DnsFailureException e) {
       return List.of(); // The reply of the probe describes the failure.
     }

@@ -11,9 +11,12 @@ import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
-import io.mailraft.security.account.AccountLimits;
+import io.mailraft.security.account.Account;
+import io.mailraft.security.account.DomainOwners;
+import io.mailraft.security.account.DomainOwners.Ownership;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +37,7 @@ import java.util.stream.Stream;
  * @param defaultSources addresses that this node uses if {@code node.addresses} is not set
  * @param self name of this node
  * @param heloNames returns the name in EHLO of a node
- * @param accounts limits of the accounts that have their own zone
+ * @param accounts the accounts that have their own zone
  */
 record SenderSources(
     Map<String, ZoneConfig> zones,
@@ -43,12 +46,18 @@ record SenderSources(
     List<InetAddress> defaultSources,
     String self,
     UnaryOperator<String> heloNames,
-    List<AccountLimits> accounts) {
+    List<Account> accounts,
+    DomainOwners owners) {
   /** Returns the sources, each pair of public address and HELO name once. */
   List<SenderSource> of(String domain) {
+    return of(zonesOf(domain));
+  }
+
+  /** Like {@link #of(String)}, for some zones. */
+  List<SenderSource> of(Collection<ZoneConfig> used) {
     List<SenderSource> sources = new ArrayList<>();
     Set<String> reserved = reserved();
-    for (ZoneConfig zone : zonesOf(domain)) {
+    for (ZoneConfig zone : used) {
       if (zone.host().isPresent()) {
         continue;
       }
@@ -129,9 +138,12 @@ record SenderSources(
   }
 
   /** Returns the zones that mail of a domain can get, whatever its recipients and headers are. */
-  private List<ZoneConfig> zonesOf(String domain) {
-    Set<String> own = ownZones(accounts.stream().filter(account -> account.namesDomain(domain)));
-    if (!own.isEmpty()) {
+  List<ZoneConfig> zonesOf(String domain) {
+    List<String> ids = owners.find(domain).map(Ownership::accounts).orElse(List.of());
+    List<Account> withZone =
+        accounts.stream().filter(account -> ids.contains(account.id())).toList();
+    Set<String> own = ownZones(withZone.stream());
+    if (!ids.isEmpty() && withZone.size() == ids.size()) {
       return zones.values().stream().filter(zone -> own.contains(zone.name())).toList();
     }
     Set<String> closed = ownZones(accounts.stream());
@@ -154,7 +166,8 @@ record SenderSources(
       ZoneRouting routing = zone.routing();
       Predicate<RoutingRule> mayDecide =
           rule -> !dedicated || !router.precedes(decision.rule(), rule);
-      if (zone.name().equals(decision.zone())
+      if (own.contains(zone.name())
+          || zone.name().equals(decision.zone())
           || (!routing.headers().isEmpty() && mayDecide.test(RoutingRule.ROUTING_HEADERS))
           || (routing.senders().stream().anyMatch(key -> key.endsWith("@" + domain))
               && mayDecide.test(RoutingRule.SENDERS))
@@ -166,10 +179,13 @@ record SenderSources(
         found.add(zone);
       }
     }
-    return found.stream().filter(zone -> open.test(zone.name())).toList();
+    return found.stream()
+        .filter(zone -> own.contains(zone.name()) || open.test(zone.name()))
+        .toList();
   }
 
-  private static Set<String> ownZones(Stream<AccountLimits> of) {
-    return of.flatMap(account -> account.policy().ownZone().stream()).collect(Collectors.toSet());
+  private static Set<String> ownZones(Stream<Account> of) {
+    return of.flatMap(account -> account.limits().policy().ownZone().stream())
+        .collect(Collectors.toSet());
   }
 }

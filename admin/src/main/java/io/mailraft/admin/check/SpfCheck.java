@@ -17,6 +17,9 @@ import java.util.stream.Collectors;
 final class SpfCheck {
   private static final String TOPIC = "SPF";
 
+  /** Record that treats other senders of the domain as if there were no record (RFC 7208 8.2). */
+  static final String NEUTRAL = "v=spf1 ?all";
+
   /** Number of lookups above which the record is about to become invalid. */
   private static final int LOOKUPS_MANY = 8;
 
@@ -49,7 +52,7 @@ final class SpfCheck {
                     TOPIC,
                     domain + " has no SPF record",
                     "Gmail, Yahoo and Microsoft reject the mail of bulk senders.")
-                .remedy(newRecord(domain, known, sources.size()));
+                .remedy(newRecord(domain, known));
         return new Result(List.of(none), Optional.of(false));
       }
       record = records.getFirst();
@@ -90,10 +93,7 @@ final class SpfCheck {
                   TOPIC,
                   domain + " does not allow " + addresses(missing),
                   "Receivers reject mail from these sources or treat it as spam.")
-              .remedy(
-                  TxtRecord.of(
-                      domain,
-                      "v=spf1 " + terms(missing) + record.substring("v=spf1".length()).strip())));
+              .remedy(TxtRecord.of(domain, extended(record, missing))));
     } else if (!allowed.isEmpty()) {
       findings.add(Finding.pass(TOPIC, domain + " allows " + addresses(allowed)));
     }
@@ -133,15 +133,31 @@ final class SpfCheck {
         : Finding.pass(TOPIC, text);
   }
 
-  /**
-   * Returns a record that allows the known sources. It forbids others ({@code -all}) only if all
-   * sources are known. Otherwise it would forbid mail of this cluster.
-   */
-  private static String newRecord(String domain, List<SenderSource> known, int sources) {
+  private static String newRecord(String domain, List<SenderSource> known) {
     return known.isEmpty()
         ? "publish an SPF record that allows the hosts from which receivers get this mail"
-        : TxtRecord.of(
-            domain, "v=spf1 " + terms(known) + (known.size() == sources ? "-all" : "~all"));
+        : TxtRecord.of(domain, extended(NEUTRAL, known));
+  }
+
+  /** Returns a record that also allows some sources. */
+  static String extended(String record, List<SenderSource> sources) {
+    return ("v=spf1 " + terms(sources) + record.substring("v=spf1".length()).strip()).strip();
+  }
+
+  /** Returns the sources that the record of a domain does not allow. */
+  List<SenderSource> notAllowed(String domain, List<SenderSource> sources)
+      throws DnsFailureException {
+    List<SenderSource> missing = new ArrayList<>();
+    for (SenderSource source : sources) {
+      SpfEvaluation.Outcome outcome = evaluate(domain, source.publicAddress(), source.helo());
+      if (outcome.result() == SpfResult.TEMPERROR) {
+        throw new DnsFailureException(outcome.problem());
+      }
+      if (outcome.result() != SpfResult.PASS) {
+        missing.add(source);
+      }
+    }
+    return missing;
   }
 
   private static String terms(List<SenderSource> sources) {

@@ -2,7 +2,6 @@ package io.mailraft.admin.diagnose;
 
 import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaResponse;
-import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.quota.Quotas;
 import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.grants.QuotaCounter;
@@ -45,24 +44,16 @@ public final class QuotaRpc {
               + NAME_CHARS_MAX
               + " visible characters");
     }
-    Quotas quotas = queue.settings().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE);
+    Quotas quotas = queue.quotas();
     QuotaTable table = queue.control().quotas();
     long now = clock.millis();
     Map<String, String> ids =
-        accounts
-            .get()
-            .collect(
-                Collectors.toMap(
-                    account -> Quotas.account(account.name()), Account::id, (first, _) -> first));
+        accounts.get().collect(Collectors.toMap(Account::name, Account::id, (first, _) -> first));
     List<QuotaUsage> usages =
         name.isEmpty()
             ? QuotaUsage.all(table, quotas, now, USAGES_MAX + 1)
             : QuotaUsage.of(
-                table,
-                quotas,
-                name,
-                ids.getOrDefault(Quotas.account(name), AccountIds.unverified(name)),
-                now);
+                table, quotas, name, ids.getOrDefault(name, AccountIds.unverified(name)), now);
     QuotaResponse.Builder response =
         QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);
     usages.stream()

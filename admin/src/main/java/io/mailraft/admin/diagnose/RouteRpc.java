@@ -81,7 +81,7 @@ public final class RouteRpc {
                     trusted)
                 .ofAccount(
                     account.limits().policy().ownZone(),
-                    SenderRights.of(account, reserved).openZones()));
+                    SenderRights.of(account, () -> true, reserved).openZones()));
     RouteResponse.Builder response =
         RouteResponse.newBuilder().setListener(listener.name()).setTrusted(trusted);
     for (String recipient : request.getRecipientsList()) {

@@ -33,6 +33,7 @@ import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.util.AttributeKey;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -52,6 +53,10 @@ import java.util.function.Supplier;
 final class HttpListener {
   private static final MediaType METRICS =
       MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
+
+  /** Set for the requests of a listener that operators must not use. */
+  static final AttributeKey<Boolean> SENDERS_ONLY =
+      AttributeKey.valueOf(HttpListener.class, "SENDERS_ONLY");
 
   private static final String ALIVE = "/healthz";
   private static final String READY = "/readyz";
@@ -188,6 +193,7 @@ final class HttpListener {
       server.decorator(new OpenResponseLimit());
       return;
     }
+    server.decorator(HttpListener::checkSendersOnly);
     Set<String> health = Set.of(ALIVE, READY);
     // If accounts are the only access control, health checks may use any Host: they return a fixed
     // text.
@@ -205,7 +211,37 @@ final class HttpListener {
                         new HttpAuthenticator(authenticator, config.auth(), publicPaths))));
     server.decorator(this::checkAllowList);
     server.decorator(new OriginCheck(config.names()));
+    server.decorator(HttpListener::addSecurityHeaders);
     server.decorator(new OpenResponseLimit());
+  }
+
+  private static HttpResponse checkSendersOnly(
+      HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
+    return context.hasAttr(SENDERS_ONLY)
+            && Account.of(context).filter(Account::isOperator).isPresent()
+        ? JsonErrorHandler.respond(
+            context.path(),
+            HttpStatus.FORBIDDEN,
+            "logins with the role read, operate or admin must use the port of consoleListener")
+        : delegate.serve(context, request);
+  }
+
+  /** Keeps mail and settings out of caches, and keeps a browser from running them as a page. */
+  private static HttpResponse addSecurityHeaders(
+      HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
+    context.mutateAdditionalResponseHeaders(
+        headers -> {
+          headers.set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
+          if (!ConsoleFiles.contains(context.path()) && !context.path().startsWith("/v1/docs")) {
+            headers.set(HttpHeaderNames.CACHE_CONTROL, "no-store");
+          }
+          if (context.sessionProtocol().isTls()) {
+            headers.set(
+                HttpHeaderNames.STRICT_TRANSPORT_SECURITY,
+                "max-age=" + Duration.ofDays(180).toSeconds());
+          }
+        });
+    return delegate.serve(context, request);
   }
 
   /** The metrics cover the mail of all accounts. */

@@ -8,12 +8,15 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
+import io.mailraft.admin.console.ConsoleFiles;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MetricsConfig;
 import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.ingress.http.JsonErrorHandler;
+import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
@@ -35,7 +38,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -50,7 +52,8 @@ public final class HttpServers implements AutoCloseable {
   private final Map<Channel, ClientConnection> clients = new ConcurrentHashMap<>();
   private final Server http;
   private final Server admin;
-  private final Function<MetricsConfig, Server> metricsServers;
+  private final PrometheusMeterRegistry metrics;
+  private final NodeHealth health;
   private final List<Server> optional = new CopyOnWriteArrayList<>();
 
   /**
@@ -78,8 +81,8 @@ public final class HttpServers implements AutoCloseable {
     requireRestricted("HTTP", httpConfig.listen(), listener.isRestricted());
     requireRestricted("admin", adminConfig.listen(), false);
     this.http = listener.server(metrics, health, routes.andThen(this::trackClients));
-    this.metricsServers =
-        config -> new HttpListener(config).server(metrics, health, this::trackClients);
+    this.metrics = metrics;
+    this.health = health;
     this.admin = AdminListener.server(adminConfig, adminServices, token, health::unready);
     try {
       start(http, httpConfig.listen(), "http.listen");
@@ -96,9 +99,41 @@ public final class HttpServers implements AutoCloseable {
    * @throws IOException if the address cannot be bound; the message names it
    */
   public void openMetrics(MetricsConfig config) throws IOException {
-    Server server = metricsServers.apply(config);
+    Server server = new HttpListener(config).server(metrics, health, this::trackClients);
     optional.add(server);
     start(server, config.listen(), "metrics.listen");
+  }
+
+  /**
+   * Binds the listener for the web console and the admin API. The parameters are as for the HTTP
+   * listener.
+   *
+   * @throws IOException if the address cannot be bound; the message names it
+   */
+  public void openConsole(
+      HttpConfig config, ListenerSecurity security, Consumer<ServerBuilder> routes)
+      throws IOException {
+    Server server =
+        new HttpListener(config, security)
+            .server(metrics, health, routes.andThen(this::trackClients));
+    optional.add(server);
+    start(server, config.listen(), "consoleListener.listen");
+  }
+
+  /** Keeps the web console, the admin API and all logins of operators off a listener. */
+  public static void excludeOperators(ServerBuilder server) {
+    server.decorator(
+        (delegate, context, request) -> {
+          String path = context.path();
+          if (ConsoleFiles.contains(path)
+              || path.startsWith("/v1/admin/")
+              || path.startsWith(SessionCalls.PATH)) {
+            return JsonErrorHandler.respond(
+                path, HttpStatus.NOT_FOUND, "this port serves only the APIs for senders");
+          }
+          context.setAttr(HttpListener.SENDERS_ONLY, true);
+          return delegate.serve(context, request);
+        });
   }
 
   /**

@@ -566,7 +566,7 @@ final class ProblemFinder {
                   "domain-check",
                   "Sender domain " + domain + " has failed its daily check",
                   "SPF, DKIM, DMARC or reverse DNS does not fit the mail of this cluster",
-                  "mailraft check " + domain)
+                  "mailraft domain check " + domain)
               .setDomain(domain)
               .build());
     }

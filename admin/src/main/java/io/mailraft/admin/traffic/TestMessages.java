@@ -113,8 +113,9 @@ public final class TestMessages {
     SubmissionOptions options = new SubmissionOptions(List.of(), "", 0, 0, zone, Optional.empty());
     SenderRights rights =
         account
-            .map(caller -> SenderRights.of(caller, access.authenticator()::reservations))
-            .orElse(SenderRights.UNLIMITED);
+            .map(
+                caller -> SenderRights.of(caller, () -> true, access.authenticator()::reservations))
+            .orElse(SenderRights.trusted(access.authenticator()::reservations));
     ClientInfo client =
         new ClientInfo(
             InetAddress.getLoopbackAddress(),

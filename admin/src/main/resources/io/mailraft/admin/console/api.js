@@ -44,7 +44,9 @@ export const paths = {
   why: (id) => admin(["messages", id, "why"]),
   messageOperations: (id) => admin(["messages", id, "operations"]),
   domainCheck: (domain) => "/v1/domains/" + encodeURIComponent(domain) + "/check",
-  keys: (parameters) => admin(["dkim-keys"], parameters),
+  domains: (parameters) => admin(["domains"], parameters),
+  domain: (name) => admin(["domains", name]),
+  keys: () => admin(["dkim-keys"]),
   rotateKeys: (domain) => admin(["dkim-keys", domain, "rotate"]),
   key: (domain, selector) => admin(["dkim-keys", domain, selector]),
   document: (parameters) => admin(["document"], parameters),
@@ -57,7 +59,7 @@ export const paths = {
   accounts: (parameters) => admin(["accounts"], parameters),
   account: (name, parameters) => admin(["accounts", name], parameters),
   accountKeys: (name) => admin(["accounts", name, "keys"]),
-  accountKey: (name, id) => admin(["accounts", name, "keys", id]),
+  accountKey: (name, id, parameters) => admin(["accounts", name, "keys", id], parameters),
   audit: (parameters) => admin(["audit"], parameters),
 };
 

@@ -10,6 +10,7 @@ const FILTERS = [
   ["site", "sites", "Receiver", "mx.example.com"],
   ["source", "sources", "Source", "192.0.2.10"],
   ["account", "accounts", "Account", "shop"],
+  ["key", "apiKeys", "API key", "mr_7kq2m4xw9d"],
   ["sender", "senders", "Sender", "shop@example.com"],
   ["recipient", "recipients", "Recipient", "ada@example.net"],
   ["tag", "tags", "Tag", "spring"],

@@ -7,7 +7,7 @@ import { DialogButton, Field, State, html, useRole } from "./ui.js";
 
 export function FirstSteps() {
   const isAdmin = useRole("ADMIN");
-  const domain = useCall(paths.keys()).data?.keys[0]?.domain;
+  const domain = useCall(paths.domains()).data?.domains.find((item) => item.keys.length > 0)?.name;
   const accounts = useCall(isAdmin ? paths.accounts() : undefined).data?.accounts ?? [];
   const check = useCall(domain && paths.domainCheck(domain)).data;
   const steps = [

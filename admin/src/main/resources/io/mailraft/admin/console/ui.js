@@ -117,6 +117,9 @@ const TONES = {
   signing: "good",
   active: "good",
   pass: "good",
+  published: "good",
+  missing: "warn",
+  differs: "warn",
   done: "good",
   leader: "good",
   follower: "good",
@@ -158,7 +161,13 @@ export const State = ({ value }) => html`<span class="state ${toneOf(value)}">${
 /** Category of a refusal: "rate_limited" as "rate limited". */
 export const words = (category) => String(category ?? "").replaceAll("_", " ").replace(/\b(ip|dns|tls)\b/g, (word) => word.toUpperCase());
 
+/** Returns the items of a text that separates them with commas or spaces. */
+export const list = (text) => text.split(/[\s,]+/).filter(Boolean);
+
 // ---- Results of calls
+
+/** Shows what a change has caused. */
+export const Notices = ({ items = [] }) => items.map((notice) => html`<p role="status"><${Text} value=${notice} /></p>`);
 
 /** Shows why data is missing or old. */
 export function Problem({ error }) {

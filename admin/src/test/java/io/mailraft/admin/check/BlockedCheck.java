@@ -2,6 +2,8 @@ package io.mailraft.admin.check;
 
 import io.mailraft.admin.check.dns.ZoneData;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /** Creates checks for the tests of other packages. */
 public final class BlockedCheck {
@@ -14,7 +16,12 @@ public final class BlockedCheck {
           task.run();
           return ZoneData.of("");
         },
-        _ -> List.of(),
-        _ -> List.of());
+        domain -> direct(domain, List.of(), List.of()));
+  }
+
+  /** Returns the plan for mail whose envelope senders have its own domain. */
+  static SendingPlan direct(
+      String domain, List<SenderSource> sources, List<ExpectedDkimRecord> keys) {
+    return new SendingPlan(Map.of(domain, sources), keys, Optional.empty(), Optional.empty());
   }
 }

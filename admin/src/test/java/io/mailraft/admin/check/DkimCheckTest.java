@@ -48,9 +48,10 @@ class DkimCheckTest {
   private static Finding check(ExpectedDkimRecord key, String... published) {
     DkimCheck.Result result =
         new DkimCheck((_, _) -> List.of(published)).check("example.com", List.of(key));
-    assertThat(result.findings()).hasSize(1);
+    assertThat(result.findings()).hasSize(key.signs() ? 1 : 2);
     Finding finding = result.findings().getFirst();
-    assertThat(result.passes()).isEqualTo(key.signs() && finding.status() == Status.PASS);
+    assertThat(!result.signers().isEmpty())
+        .isEqualTo(key.signs() && finding.status() == Status.PASS);
     return finding;
   }
 

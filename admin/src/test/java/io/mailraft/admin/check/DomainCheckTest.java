@@ -11,7 +11,9 @@ import io.mailraft.mail.header.HeaderFields;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,7 +53,8 @@ class DomainCheckTest {
   private static List<Finding> check(String records, String header, SenderSource... sources) {
     byte[] bytes = header.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8);
     return new DomainCheck(
-            () -> ZoneData.of(records), domain -> List.of(sources), domain -> List.of(KEY))
+            () -> ZoneData.of(records),
+            domain -> BlockedCheck.direct(domain, List.of(sources), List.of(KEY)))
         .check(
             "example.com",
             header.isEmpty() ? Optional.empty() : Optional.of(HeaderFields.parse(bytes)));
@@ -91,10 +94,10 @@ class DomainCheckTest {
         .contains(
             "=> 10.2.0.192.in-addr.arpa. PTR mail.example.com.",
             "=> mail.example.com. A 192.0.2.10",
-            "=> example.com. TXT \"v=spf1 ip4:192.0.2.10 -all\"",
+            "=> example.com. TXT \"v=spf1 ip4:192.0.2.10 ?all\"",
             "=> s1._domainkey.example.com. TXT \"" + KEY.text().substring(0, 100),
-            "=> _dmarc.example.com. TXT \"v=DMARC1; p=none;",
-            "=> example.com. MX 10 mail.example.com.");
+            "=> _dmarc.example.com. TXT \"v=DMARC1; p=none",
+            "=> publish an MX record for example.com");
     assertThat(findings)
         .filteredOn(finding -> finding.status() == Finding.Status.FAIL)
         .allSatisfy(finding -> assertThat(finding.consequence()).isNotEmpty());
@@ -107,7 +110,7 @@ class DomainCheckTest {
         .doesNotContain("-all");
     SenderSource known = source("192.0.2.10", "mail.example.com");
     assertThat(problems(check("", "", known, source("10.0.0.1", "mail.example.com"))))
-        .contains("=> example.com. TXT \"v=spf1 ip4:192.0.2.10 ~all\"")
+        .contains("=> example.com. TXT \"v=spf1 ip4:192.0.2.10 ?all\"")
         .doesNotContain("-all");
   }
 
@@ -189,7 +192,7 @@ class DomainCheckTest {
   void the_dmarc_record_is_found_and_read_by_rfc_9989(String records, String verdict) {
     List<Finding> findings =
         new DmarcCheck(ZoneData.of(records.replace('/', '\n')))
-            .check("a.b.example.com", Optional.empty(), true);
+            .check("a.b.example.com", Map.of("example.com", Optional.empty()), Set.of());
 
     assertThat(findings)
         .extracting(finding -> finding.status() + " " + finding.text())

@@ -62,10 +62,13 @@ class DomainMonitorTest {
         new DomainCheck(
             () -> ZoneData.of(""),
             domain ->
-                domain.equals("relayed.example")
-                    ? List.of()
-                    : List.of(new SenderSource("node: n1", ADDRESS, "mail.example.com", "default")),
-            domain -> List.of());
+                BlockedCheck.direct(
+                    domain,
+                    domain.equals("relayed.example")
+                        ? List.of()
+                        : List.of(
+                            new SenderSource("node: n1", ADDRESS, "mail.example.com", "default")),
+                    List.of()));
     SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     try (Queue queue = LoneQueue.open(directory)) {
       DomainMonitor monitor =

@@ -9,6 +9,7 @@ import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.router.Router;
+import io.mailraft.security.account.DomainOwners;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +56,8 @@ class SenderSourcesTest {
             List.of(InetAddress.ofLiteral("192.0.2.99")),
             "n1",
             Map.of("n1", "mail.example.com")::get,
-            List.of())
+            List.of(),
+            DomainOwners.NONE)
         .of(domain).stream()
             .map(
                 source ->

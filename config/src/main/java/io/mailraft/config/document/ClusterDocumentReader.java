@@ -40,12 +40,13 @@ public final class ClusterDocumentReader {
 
   public static ClusterDocumentSettings read(YamlSection root) {
     Map<String, ZoneConfig> zones = ZoneReader.zones(root.section("zones"));
+    boolean untrusted = root.flag("untrustedAccounts", false);
     ClusterDocumentSettings settings =
         new ClusterDocumentSettings(
             zones,
             ZoneReader.routingOrder(root),
             ReceiverReader.receivers(root.section("receivers"), Optional.empty()),
-            QuotaReader.quotas(root.section("quotas")),
+            QuotaReader.quotas(root.section("quotas"), untrusted),
             root.duration(
                 "blocklistPause", ClusterDocumentSettings.BLOCKLIST_PAUSE, PAUSE_MIN, PAUSE_MAX),
             dkimProvider(root.section("dkim")),
@@ -60,7 +61,8 @@ public final class ClusterDocumentReader {
             RewritingReader.read(root.section("rewriting"), zones.keySet()),
             SenderRule.read(root.section("senders"), zones.keySet()),
             DeliveryLogSettings.read(root.section("deliveryLog")),
-            ConsoleSettings.read(root.section("console")));
+            ConsoleSettings.read(root.section("console")),
+            untrusted);
     NextZoneCheck.check(settings, root);
     return settings;
   }

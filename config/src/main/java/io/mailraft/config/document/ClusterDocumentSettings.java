@@ -19,6 +19,8 @@ import io.mailraft.config.receiver.ReceiverTable;
 import io.mailraft.config.receiver.ReplyRule;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.rewriting.Rewriting;
+import io.mailraft.config.rewriting.SrsSettings;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ReceiverResolver;
@@ -57,6 +59,7 @@ import java.util.stream.Stream;
  * @param senderRules what follows if the mail of an account harms the sources
  * @param deliveryLog files with all events
  * @param console how users sign in to the web console
+ * @param untrustedAccounts whether accounts belong to strangers, so that stricter defaults apply
  */
 public record ClusterDocumentSettings(
     Map<String, ZoneConfig> zones,
@@ -76,7 +79,8 @@ public record ClusterDocumentSettings(
     Rewriting rewriting,
     List<SenderRule> senderRules,
     DeliveryLogSettings deliveryLog,
-    ConsoleSettings console) {
+    ConsoleSettings console,
+    boolean untrustedAccounts) {
   /** Default of {@code blocklistPause}. */
   public static final Duration BLOCKLIST_PAUSE = Duration.ofHours(6);
 
@@ -113,7 +117,8 @@ public record ClusterDocumentSettings(
         rewriting,
         senderRules,
         deliveryLog,
-        console);
+        console,
+        untrustedAccounts);
   }
 
   /** Returns the secrets that the document refers to, by the key that names them. */
@@ -186,7 +191,21 @@ public record ClusterDocumentSettings(
         Rewriting.NONE,
         SenderRule.BUILT_IN,
         DeliveryLogSettings.DEFAULT,
-        ConsoleSettings.DEFAULT);
+        ConsoleSettings.DEFAULT,
+        false);
+  }
+
+  /** Returns the domains that the cluster uses for itself. */
+  public List<String> ownDomains() {
+    return Stream.of(
+            dkimProvider,
+            reports.map(ReportSettings::domain),
+            rewriting.srs().map(SrsSettings::domain),
+            notifications
+                .address()
+                .flatMap(address -> DomainName.of(address.substring(address.lastIndexOf('@') + 1))))
+        .flatMap(Optional::stream)
+        .toList();
   }
 
   /** Returns how the mail of a zone identifies its sender. */

@@ -20,7 +20,8 @@ import java.util.Set;
 /**
  * How users sign in to the web console. Login links always work.
  *
- * @param passwords whether accounts can sign in with their passwords and API keys
+ * @param passwords whether accounts can sign in with their passwords and API keys; if not, the
+ *     passwords of operators are refused for all HTTP calls
  * @param oidc single sign-on; empty if there is none
  */
 public record ConsoleSettings(boolean passwords, Optional<OpenIdConnect> oidc) {

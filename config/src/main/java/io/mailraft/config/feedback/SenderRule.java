@@ -1,7 +1,6 @@
 package io.mailraft.config.feedback;
 
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DocumentName;
 import io.mailraft.config.value.EnumNames;
 import io.mailraft.config.value.TextForm;
@@ -140,8 +139,7 @@ public record SenderRule(
     Optional<Duration> duration =
         Optional.of(section.duration("for", DAY, FOR_MIN, FOR_MAX))
             .filter(_ -> section.has("for") || action.equals(Optional.of(Action.ALERT)));
-    Set<String> except =
-        Set.copyOf(section.list("except", List.of(), EXCEPT_MAX, AsciiCase::lower));
+    Set<String> except = Set.copyOf(section.list("except", List.of(), EXCEPT_MAX, String::strip));
     section.end();
     return when.flatMap(_ -> action)
         .map(what -> new SenderRule(trigger, above, within, minimum, what, zone, duration, except));

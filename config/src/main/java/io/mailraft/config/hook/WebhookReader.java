@@ -3,7 +3,6 @@ package io.mailraft.config.hook;
 import com.google.re2j.Pattern;
 import io.mailraft.config.hook.WebhookConfig.Format;
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HttpUrls;
@@ -169,7 +168,7 @@ public final class WebhookReader {
   }
 
   static String account(String text) {
-    String account = Quotas.account(text);
+    String account = text.strip();
     if (account.isEmpty() || account.length() > CHARS_MAX) {
       throw new IllegalArgumentException("an account has 1 to " + CHARS_MAX + " characters");
     }

@@ -214,19 +214,23 @@ public final class ListenerReader {
   }
 
   private static Set<AccessRight> anonymousRights(YamlSection section) {
-    return Set.copyOf(
+    List<AccessRight> onLoopback =
         section.list(
-            "anonymous",
+            "loopbackRights",
             List.copyOf(HttpConfig.ANONYMOUS_DEFAULT),
             AccessRight.values().length,
-            ListenerReader::anonymousRight));
+            ListenerReader::anonymousRight);
+    return Set.copyOf(
+        section.list(
+            "anonymous", onLoopback, AccessRight.values().length, ListenerReader::anonymousRight));
   }
 
   private static AccessRight anonymousRight(String text) {
     AccessRight right = EnumNames.parse(AccessRight.class, text);
-    if (right == AccessRight.ADMIN) {
+    if (right == AccessRight.ADMIN || right == AccessRight.MANAGE) {
       throw new IllegalArgumentException(
-          "admin is only for accounts; \"mailraft account add --role admin NAME\" creates one");
+          "%s is only for accounts; \"mailraft account add --role %1$s NAME\" creates one"
+              .formatted(EnumNames.of(right)));
     }
     return right;
   }
@@ -246,6 +250,44 @@ public final class ListenerReader {
     List<Cidr> allow = section.list("allow", List.of(), NETWORKS_MAX, Cidr::parse);
     section.end();
     return listen.map(address -> new MetricsConfig(address, allow));
+  }
+
+  /**
+   * Reads the listener for the web console and the admin API; empty if there is no such section.
+   */
+  public static Optional<HttpConfig> consoleListener(YamlSection root, HttpConfig http) {
+    YamlSection section = root.section("consoleListener");
+    HostPort listen =
+        section.value("listen", new HostPort("127.0.0.1", 8090), ListenerReader::listen);
+    List<Cidr> allow = section.list("allow", List.of(), NETWORKS_MAX, Cidr::parse);
+    List<Cidr> proxies = section.list("proxies", List.of(), NETWORKS_MAX, Cidr::parse);
+    YamlSection tlsSection = section.section("tls");
+    Optional<ListenerCertificate> tls = AccessReader.tls(section, tlsSection);
+    tlsSection.end();
+    if (!listen.isLoopback() && !section.has("tls") && proxies.isEmpty()) {
+      section.refuse(
+          "listen",
+          listen
+              + " is beyond loopback, and would get passwords in clear; set tls, or name the proxies that add it");
+    }
+    section.end();
+    return Optional.of(
+            new HttpConfig(
+                listen,
+                allow,
+                false,
+                proxies,
+                new ListenerAuth(true, false, true, false),
+                tls,
+                Set.of(),
+                false,
+                http.hideClientAddress(),
+                http.scheduleByDate(),
+                http.names(),
+                http.limits(),
+                http.readTimeout(),
+                http.dataTimeout()))
+        .filter(_ -> root.has("consoleListener"));
   }
 
   /** Reads the listener for unsubscriptions; empty if there is no such section. */

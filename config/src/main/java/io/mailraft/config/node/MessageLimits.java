@@ -20,4 +20,15 @@ public record MessageLimits(
   /** Limits of a listener without settings. */
   public static final MessageLimits DEFAULT =
       new MessageLimits(1 << 30, 10_000, 100_000, 1 << 20, 35);
+
+  /** Message size that the large receivers accept. */
+  private static final long USUAL_BYTES = 25L << 20;
+
+  /** Returns the limits for untrusted accounts: a usual message size instead of the default one. */
+  public MessageLimits forUntrustedAccounts() {
+    return maxMessageBytes == DEFAULT.maxMessageBytes
+        ? new MessageLimits(
+            USUAL_BYTES, maxRecipients, maxLineBytes, maxHeaderBytes, maxReceivedHeaders)
+        : this;
+  }
 }

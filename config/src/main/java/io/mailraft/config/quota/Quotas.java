@@ -1,15 +1,16 @@
 package io.mailraft.config.quota;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.value.Rate;
+import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -27,23 +28,35 @@ public final class Quotas {
 
   private final Map<String, Quota> accounts;
   private final Map<String, Quota> senderDomains;
+  private final Function<String, Optional<Quota>> stored;
 
   /**
-   * @param accounts entries by key, in the order of the document; keys in the form of {@link
-   *     #account}
+   * @param accounts entries by name, in the order of the document
    * @param senderDomains entries by key, in the order of the document; keys in the form of {@link
    *     DomainPattern}
    */
   public Quotas(Map<String, Quota> accounts, Map<String, Quota> senderDomains) {
-    this.accounts = Collections.unmodifiableMap(new LinkedHashMap<>(accounts));
-    this.senderDomains = Collections.unmodifiableMap(new LinkedHashMap<>(senderDomains));
+    this(
+        Collections.unmodifiableMap(new LinkedHashMap<>(accounts)),
+        Collections.unmodifiableMap(new LinkedHashMap<>(senderDomains)),
+        _ -> Optional.empty());
+  }
+
+  private Quotas(
+      Map<String, Quota> accounts,
+      Map<String, Quota> senderDomains,
+      Function<String, Optional<Quota>> stored) {
+    this.accounts = accounts;
+    this.senderDomains = senderDomains;
+    this.stored = stored;
   }
 
   /**
-   * Returns the canonical form of an account name. Names that differ only in case share a quota.
+   * Returns these quotas together with those that are stored with accounts, by their ids. The
+   * latter have priority.
    */
-  public static String account(String name) {
-    return AsciiCase.lower(name.strip());
+  public Quotas withStored(Function<String, Optional<Quota>> ofAccounts) {
+    return new Quotas(accounts, senderDomains, ofAccounts);
   }
 
   /** Returns the entries of sender domains by key, in the order of the document. */
@@ -51,28 +64,22 @@ public final class Quotas {
     return senderDomains;
   }
 
-  /** Returns whether there are no quotas. */
-  public boolean isEmpty() {
-    return accounts.isEmpty() && senderDomains.isEmpty();
-  }
-
-  /**
-   * Returns the entry that applies to an account.
-   *
-   * @param account name in the form of {@link #account}
-   */
-  public Optional<Quota> ofAccount(String account) {
-    return Optional.ofNullable(accounts.getOrDefault(account, accounts.get(Quota.DEFAULT)));
+  /** Returns the limits of the account with an id. */
+  public Optional<Quota> ofAccount(String id) {
+    Optional<Quota> entry =
+        Optional.ofNullable(
+            accounts.getOrDefault(AccountIds.userName(id), accounts.get(Quota.DEFAULT)));
+    return stored.apply(id).map(own -> entry.map(own::completedBy).orElse(own)).or(() -> entry);
   }
 
   /**
    * Returns the entry with the limits on the high priority of an account: its own if that has some
    * or is unlimited, else {@code default} likewise, else a built-in one.
    *
-   * @param account name in the form of {@link #account}
+   * @param account id of the account
    */
   public Quota highPriorityOf(String account) {
-    return Stream.of(accounts.get(account), accounts.get(Quota.DEFAULT))
+    return Stream.of(ofAccount(account).orElse(null), accounts.get(Quota.DEFAULT))
         .filter(quota -> quota != null && (!quota.highPriority().isEmpty() || quota.unlimited()))
         .findFirst()
         .orElse(BUILT_IN);

@@ -2,6 +2,7 @@ package io.mailraft.config.value;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
+import io.mailraft.config.problem.ConfigProblems;
 import java.util.Optional;
 
 /**
@@ -32,6 +33,35 @@ public final class DomainName {
   public static Optional<String> selector(String text) {
     String parent = ".example";
     return of(text + parent).map(name -> name.substring(0, name.length() - parent.length()));
+  }
+
+  /**
+   * Returns whether a name is a domain or one of its subdomains. Both have the form of {@link #of}.
+   */
+  public static boolean isWithin(String part, String whole) {
+    return part.equals(whole) || part.endsWith("." + whole);
+  }
+
+  /** Returns a name without its first label; empty if it has only one. */
+  public static Optional<String> parent(String name) {
+    int dot = name.indexOf('.');
+    return dot < 0 ? Optional.empty() : Optional.of(name.substring(dot + 1));
+  }
+
+  /**
+   * Parses a domain of senders, which has at least two labels.
+   *
+   * @throws IllegalArgumentException if the text is none; the message says what is expected
+   */
+  public static String ofSenders(String text) {
+    return of(text)
+        .filter(name -> name.indexOf('.') > 0)
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    ConfigProblems.quoted(text)
+                        + " is not a domain such as example.com"
+                        + (text.startsWith("*.") ? "; a domain includes its subdomains" : "")));
   }
 
   /**

@@ -140,7 +140,7 @@ final class ClusterDocumentYamlTest {
     assertThatExceptionOfType(ConfigException.class)
         .isThrownBy(() -> ClusterDocumentYaml.parse("node: {}\nzones: {}", "cluster.yaml"))
         .withMessageStartingWith(
-            "cluster.yaml:1: node: unknown key; known here: version, zones, routingOrder");
+            "cluster.yaml:1: node: unknown key; known here: version, zones, untrustedAccounts");
     assertThatExceptionOfType(ConfigException.class)
         .isThrownBy(() -> ClusterDocumentYaml.parse("zones:\n  default: { port: x }", "z"))
         .withMessage("z:2: zones.default.port: 'x' is not a whole number; expected 1 to 65535");

@@ -45,7 +45,7 @@ class SenderRuleTest {
                 SenderRule.Action.SUSPEND,
                 Optional.empty(),
                 Optional.empty(),
-                Set.of("shop")));
+                Set.of("Shop")));
   }
 
   @ParameterizedTest

@@ -40,7 +40,7 @@ final class WebhookReaderTest {
     assertThat(endpoint(url + "events: [bounced, domain-check-failed]").events().types())
         .containsExactly("bounced", "domain-check-failed");
     assertThat(endpoint(url + "zones: bulk, accounts: Ann").events().accounts())
-        .containsExactly("ann");
+        .containsExactly("Ann");
     assertRefused(url + "events: bounce", "'bounce' is not an event type; expected accepted, ");
     assertRefused(url + "zones: [bulck]", "'bulck' is not a zone of this document");
     assertRefused(url + "events: []", "is empty; add an entry, or remove the key");

@@ -337,7 +337,7 @@ final class ConfigRefusalTest {
             "f:1: queue.memoryBytes: 'x' is not a size; write bytes or a number with KiB, MiB, GiB,"
                 + " TiB, KB, MB, GB or TB, like 512KiB\n"
                 + "f:1: queue.colour: unknown key; known here: submitTimeout, uploadTimeout,"
-                + " rememberEnded, snapshotLogBytes, memoryBytes, minFreeBytes, timeline\n"
+                + " rememberEnded, snapshotLogBytes, memoryBytes, minFreeBytes, eraseWithin, timeline\n"
                 + "f:2: zones.default.port: 70000 is not in 1 to 65535\n"
                 + "f:3: node.id: '' is not a name of 1 to 63 characters (a-z, 0-9, -)");
   }

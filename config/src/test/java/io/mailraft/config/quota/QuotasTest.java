@@ -48,14 +48,15 @@ final class QuotasTest {
   @Test
   void without_the_section_nothing_is_limited() throws ConfigException {
     assertThat(read("")).isEqualTo(Quotas.NONE);
-    assertThat(read("zones: {}").isEmpty()).isTrue();
+    assertThat(read("zones: {}").ofAccount("shop")).isEmpty();
   }
 
   @Test
-  void an_account_has_its_own_entry_in_whatever_case_or_else_the_default() throws ConfigException {
+  void an_account_has_its_own_entry_or_else_the_default() throws ConfigException {
     Quotas quotas = read(DOCUMENT);
-    assertThat(quotas.ofAccount(Quotas.account(" SHOP@example.COM")).map(Quota::entry))
-        .isEqualTo(Optional.of("shop@example.com"));
+    assertThat(quotas.ofAccount("Shop@Example.com:7kq2m4xw9d").map(Quota::entry))
+        .isEqualTo(Optional.of("Shop@Example.com"));
+    assertThat(quotas.ofAccount("shop@example.com").map(Quota::entry)).contains("default");
     assertThat(quotas.ofAccount("other").map(Quota::entry)).isEqualTo(Optional.of("default"));
     assertThat(quotas.ofAccount("internal").map(Quota::unlimited)).isEqualTo(Optional.of(true));
   }
@@ -110,21 +111,6 @@ final class QuotasTest {
     assertThatThrownBy(() -> read("quotas:\n  accounts:\n    " + entry + "\n"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("cluster.yaml:3: " + message);
-  }
-
-  @Test
-  void an_account_in_two_spellings_is_refused() {
-    assertThatThrownBy(
-            () ->
-                read(
-                    """
-                    quotas:
-                      accounts:
-                        shop: { messages: 1/day }
-                        Shop: { messages: 2/day }
-                    """))
-        .hasMessageContaining(
-            "cluster.yaml:4: quotas.accounts.Shop: is the same name as 'shop' in line 3; keep one");
   }
 
   @Test

@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -23,6 +24,17 @@ public final class AddressCheck {
   /** Network whose addresses have an IPv4 address after the prefix (RFC 3056). */
   private static final Cidr SIX_TO_FOUR = Cidr.parse("2002::/16");
 
+  /** Private and shared networks (RFC 1918, 6598, 4193, 3879). */
+  private static final List<Cidr> PRIVATE =
+      networks(
+          "10.0.0.0/8",
+          "172.16.0.0/12",
+          "192.168.0.0/16",
+          "100.64.0.0/10",
+          "fc00::/7",
+          "fec0::/10");
+
+  private volatile BooleanSupplier refusesPrivate = () -> false;
   private final boolean loopback;
   private final List<Cidr> refused;
 
@@ -33,6 +45,11 @@ public final class AddressCheck {
   public AddressCheck(boolean loopback, List<Cidr> refused) {
     this.loopback = loopback;
     this.refused = List.copyOf(refused);
+  }
+
+  /** Refuses private networks, too, whenever a condition is true. */
+  public void refusePrivateNetworksIf(BooleanSupplier condition) {
+    refusesPrivate = condition;
   }
 
   private static List<Cidr> networks(String... texts) {
@@ -57,10 +74,12 @@ public final class AddressCheck {
     if (Cidr.anyContains(LINK_LOCAL, address)) {
       return Optional.of("has a link-local address");
     }
-    return refused.stream()
-        .filter(network -> network.contains(address))
-        .findFirst()
-        .map(network -> "is in a refused network (delivery.refusedNetworks " + network + ")");
+    if (refusesPrivate.getAsBoolean() && Cidr.anyContains(PRIVATE, address)) {
+      return Optional.of("is in a refused network (untrustedAccounts)");
+    }
+    return Cidr.anyContains(refused, address)
+        ? Optional.of("is in a refused network (delivery.refusedNetworks)")
+        : Optional.empty();
   }
 
   /** Returns the IPv4 address to which a gateway passes the connections to an IPv6 address. */

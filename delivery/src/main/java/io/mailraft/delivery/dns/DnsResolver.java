@@ -3,6 +3,7 @@ package io.mailraft.delivery.dns;
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Expiry;
 import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.cache.HeapCaches;
 import io.mailraft.runtime.memory.HeapShare;
@@ -15,11 +16,11 @@ import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -32,9 +33,11 @@ import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
 import org.xbill.DNS.DClass;
 import org.xbill.DNS.ExtendedResolver;
+import org.xbill.DNS.MXRecord;
 import org.xbill.DNS.NSEC3Record;
 import org.xbill.DNS.NSECRecord;
 import org.xbill.DNS.Name;
+import org.xbill.DNS.PTRRecord;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Resolver;
 import org.xbill.DNS.ResolverConfig;
@@ -271,26 +274,45 @@ public final class DnsResolver {
   }
 
   /**
-   * Looks up text records without the cache, so that a new record is found at once. The strings of
-   * a record are joined.
-   *
-   * @return no texts if there are no records; completes with an {@link IOException} if the lookup
-   *     fails
+   * Returns the addresses, texts or host names in an answer; MX hosts by preference. Empty for a
+   * negative or failed answer.
    */
-  public CompletableFuture<List<String>> texts(String name) {
-    return lookupAgain(name, Type.TXT)
-        .thenApply(
-            answer ->
-                switch (answer) {
-                  case Answer.Found(List<Record> records, boolean _) ->
-                      records.stream()
-                          .map(record -> String.join("", ((TXTRecord) record).getStrings()))
-                          .toList();
-                  case Answer.NoData() -> List.<String>of();
-                  case Answer.NoName() -> List.<String>of();
-                  case Answer.Failed(String detail) ->
-                      throw new CompletionException(new IOException(detail));
-                });
+  public static List<String> texts(Answer answer) {
+    return answer instanceof Answer.Found found
+        ? found.records().stream()
+            .sorted(Comparator.comparingInt(DnsResolver::preference))
+            .map(DnsResolver::text)
+            .toList()
+        : List.of();
+  }
+
+  private static int preference(Record record) {
+    return record instanceof MXRecord mx ? mx.getPriority() : 0;
+  }
+
+  private static String text(Record record) {
+    return switch (record) {
+      case ARecord a -> a.getAddress().getHostAddress();
+      case AAAARecord aaaa -> aaaa.getAddress().getHostAddress();
+      case MXRecord mx -> text(mx.getTarget());
+      case PTRRecord ptr -> text(ptr.getTarget());
+      case TXTRecord txt -> text(txt);
+      default -> throw new IllegalArgumentException("unexpected record " + record);
+    };
+  }
+
+  /** Returns a host name; empty for the root, which is the target of a null MX (RFC 7505). */
+  private static String text(Name name) {
+    return name.equals(Name.root) ? "" : AsciiCase.lower(name.toString(true));
+  }
+
+  /** Returns the strings of a record without separators (RFC 7208 3.3). */
+  private static String text(TXTRecord record) {
+    StringBuilder text = new StringBuilder();
+    for (byte[] part : record.getStringsAsByteArrays()) {
+      text.append(new String(part, StandardCharsets.ISO_8859_1));
+    }
+    return text.toString();
   }
 
   /**

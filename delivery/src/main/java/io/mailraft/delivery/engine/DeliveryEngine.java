@@ -13,6 +13,7 @@ import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.SuspensionCheck;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.dns.AddressCheck;
+import io.mailraft.delivery.dns.AuthoritativeLookups;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.outcome.DeliveryMetrics;
 import io.mailraft.delivery.outcome.NextHopWatch;
@@ -100,6 +101,7 @@ public final class DeliveryEngine implements AutoCloseable {
   private final ExecutorService background;
   private final OutcomeSink outcomes;
   private final DnsResolver dns;
+  private final AddressCheck addresses;
   private final StsPolicies stsPolicies;
   private final ProxyClients proxies;
   private final NextHopWatch nextHops;
@@ -150,8 +152,7 @@ public final class DeliveryEngine implements AutoCloseable {
     this.background =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("delivery-dns-", 0).factory());
     this.dns = new DnsResolver(settings.dns(), background);
-    AddressCheck addresses =
-        new AddressCheck(settings.loopbackMx(), settings.delivery().refusedNetworks());
+    this.addresses = new AddressCheck(settings.loopbackMx(), settings.delivery().refusedNetworks());
     this.stsPolicies =
         new StsPolicies(
             dns,
@@ -407,6 +408,16 @@ public final class DeliveryEngine implements AutoCloseable {
   /** Returns the resolver of all DNS lookups. */
   public DnsResolver dns() {
     return dns;
+  }
+
+  /** Returns the check of the addresses to which DNS records lead. */
+  public AddressCheck addressCheck() {
+    return addresses;
+  }
+
+  /** Returns a client of authoritative name servers, for one check. */
+  public AuthoritativeLookups authoritativeLookups() {
+    return new AuthoritativeLookups(dns, addresses);
   }
 
   /**

@@ -17,6 +17,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.xbill.DNS.Type;
 
 /**
@@ -25,6 +27,8 @@ import org.xbill.DNS.Type;
  * which begins, unless the zone's settings differ.
  */
 public final class HostAddressResolver {
+  private static final Logger LOG = LoggerFactory.getLogger(HostAddressResolver.class);
+
   private static final String LOCALHOST = "localhost";
 
   /** Result of a lookup. */
@@ -174,12 +178,11 @@ public final class HostAddressResolver {
       }
       allowed = found.stream().filter(address -> check.refusal(address).isEmpty()).toList();
       if (allowed.isEmpty()) {
+        // Senders read the reply, and must not learn internal addresses.
         InetAddress first = found.getFirst();
+        LOG.info("host refused host={} address={}", host.name(), text(first));
         return unusable(
-            554,
-            "5.4.6",
-            "Host %s [%s] %s"
-                .formatted(host.name(), text(first), check.refusal(first).orElseThrow()));
+            554, "5.4.6", "Host %s %s".formatted(host.name(), check.refusal(first).orElseThrow()));
       }
     }
     List<InetAddress> reached = allowed.stream().filter(reaches).toList();

@@ -290,8 +290,10 @@ final class DnsResolverTest {
       DnsResolver resolver = resolver(server);
       assertThat(DnsResolver.heapBytes(resolver.lookup("many.example.com", Type.TXT).join()))
           .isLessThan(2_000);
-      assertThat(resolver.texts("many.example.com").join()).containsExactly("ab".repeat(300));
-      assertThat(resolver.texts("empty.example.com").join()).containsExactly("");
+      assertThat(DnsResolver.texts(resolver.lookupAgain("many.example.com", Type.TXT).join()))
+          .containsExactly("ab".repeat(300));
+      assertThat(DnsResolver.texts(resolver.lookupAgain("empty.example.com", Type.TXT).join()))
+          .containsExactly("");
     }
   }
 }

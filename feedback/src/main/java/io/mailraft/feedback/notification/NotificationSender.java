@@ -18,12 +18,13 @@ import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.mail.dkim.SigningPermission;
-import io.mailraft.mail.dkim.SigningPermission.Scope;
+import io.mailraft.mail.dkim.SigningPermission.Right;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.shard.ExpirySettings;
@@ -36,7 +37,6 @@ import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.runtime.task.PeriodicTasks;
-import io.mailraft.security.account.Reservations;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.net.InetAddress;
@@ -50,7 +50,6 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BiPredicate;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,7 +79,7 @@ public final class NotificationSender implements AutoCloseable {
   private final MailraftConfig config;
   private final ZoneChooser zones;
   private final BiPredicate<String, String> isForwarded;
-  private final Supplier<Optional<Reservations>> reserved;
+  private final DomainRights rights;
   private final InstantSource clock;
   private final Map<NotificationKind, Counter> counters = new EnumMap<>(NotificationKind.class);
   private final HeapBudget heap = new HeapBudget(Long.MAX_VALUE);
@@ -92,14 +91,13 @@ public final class NotificationSender implements AutoCloseable {
   /**
    * @param zones selects the zone of each notification
    * @param isForwarded returns whether mail of a sender in a zone is forwarded mail
-   * @param reserved returns the domains that accounts have; empty before the node has read them
    */
   public NotificationSender(
       QueueFeedback queue,
       MailraftConfig config,
       ZoneChooser zones,
       BiPredicate<String, String> isForwarded,
-      Supplier<Optional<Reservations>> reserved,
+      DomainRights rights,
       InstantSource clock,
       MeterRegistry metrics) {
     for (NotificationKind kind :
@@ -116,7 +114,7 @@ public final class NotificationSender implements AutoCloseable {
     this.config = config;
     this.zones = zones;
     this.isForwarded = isForwarded;
-    this.reserved = reserved;
+    this.rights = rights;
     this.clock = clock;
   }
 
@@ -200,7 +198,7 @@ public final class NotificationSender implements AutoCloseable {
       throws QueueException, InvalidContentException, HookException {
     Envelope envelope = original.getEnvelope();
     Optional<String> domain = EmailAddresses.domainOf(envelope.getSender());
-    if (domain.isEmpty()) {
+    if (domain.isEmpty() || rights.hasLostDomain(envelope)) {
       LOG.info("sender cannot get a notification message={} from={}", id, envelope.getSender());
       notifications.close(notification);
       return;
@@ -286,43 +284,20 @@ public final class NotificationSender implements AutoCloseable {
       OpenNotification notification, Envelope original, NotificationIdentity identity) {
     SigningPermission permission = SigningDecision.stored(original);
     boolean forwarded =
-        permission.scope() != Scope.ALWAYS
-            && notifications
-                .delivery(notification, notification.seqs().getFirst())
-                .map(row -> isForwarded.test(original.getSender(), row.getZone()))
-                .orElse(true);
-    if (forwarded || permission.scope() == Scope.FORWARDED || permission.scope() == Scope.NEVER) {
+        !permission.right().namesDomain()
+            && (permission.forwarded()
+                || notifications
+                    .delivery(notification, notification.seqs().getFirst())
+                    .map(row -> isForwarded.test(original.getSender(), row.getZone()))
+                    .orElse(true));
+    if (forwarded || permission.foreignFrom() || permission.right() == Right.NEVER) {
       return Optional.of("the notification is about forwarded mail, or mail that is never signed");
     }
-    String own = "." + EmailAddresses.domainOf(identity.address()).orElse("");
-    String domain = "." + permission.domain();
-    boolean sharesKeys =
-        permission.scope() != Scope.OTHER_DOMAINS
-            && permission.reservedParent().isEmpty()
-            && domain.lastIndexOf('.') > 0
-            && (domain.endsWith(own)
-                || (own.endsWith(domain)
-                    && (permission.scope() == Scope.ALWAYS || !isReservedBelow(domain, own))));
-    return original.getReturned().equals("FULL") && !sharesKeys
-        ? Optional.of("the notification returns the body of a message of another domain")
+    String own = EmailAddresses.domainOf(identity.address()).orElse("");
+    return original.getReturned().equals("FULL")
+            && !rights.hasRight(permission, MessageOwner.of(original).orElse(""), own)
+        ? Optional.of("the notification returns the body of a sender who does not own " + own)
         : Optional.empty();
-  }
-
-  /**
-   * Returns whether a subdomain, or a domain between it and a parent, is reserved. A client that
-   * can use the parent, for example a public suffix, has no right to the keys of those domains.
-   *
-   * @param parent begins with a dot, like the subdomain
-   */
-  private boolean isReservedBelow(String parent, String subdomain) {
-    Optional<Reservations> domains = reserved.get();
-    int end = subdomain.length() - parent.length();
-    for (int dot = 0; dot < end; dot = subdomain.indexOf('.', dot + 1)) {
-      if (domains.isEmpty() || domains.get().contains(subdomain.substring(dot + 1))) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private static String about(NotificationKind kind) {

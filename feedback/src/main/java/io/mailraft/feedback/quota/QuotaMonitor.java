@@ -41,7 +41,7 @@ public final class QuotaMonitor implements AutoCloseable {
   /** Limit of the waiting events. Further ones are raised after the next decision. */
   private static final int WAITING_MAX = 1_000;
 
-  /** Limit of the events per minute, because each account can have six counters. */
+  /** Limit of the events per minute, because each account can have twelve counters. */
   private static final int EVENTS_PER_MINUTE_MAX = 100;
 
   private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();

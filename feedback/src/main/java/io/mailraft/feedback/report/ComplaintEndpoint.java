@@ -77,7 +77,7 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
     Complaint complaint = read(exchange);
     String text = exchange.path("id");
     Optional<MessageId> id = MessageOperationEndpoints.parse(text);
-    MessageHistory history = access.changeable(exchange, id);
+    MessageHistory history = access.changeable(exchange, id, "record complaint");
     Optional<MessageSummary> message = id.flatMap(history::message);
     if (message.isEmpty()) {
       throw QueueAccess.notFound(text);

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +62,7 @@ public final class ReportProcessor {
   private final QueueFeedback queue;
   private final ReportRecorder recorder;
   private final ZoneChooser router;
+  private final Predicate<Envelope> isSenderGone;
   private final SrsSenders forwarded;
 
   /** A host that knows a return path could otherwise send any amount of mail, past all quotas. */
@@ -71,14 +73,19 @@ public final class ReportProcessor {
       new WindowCounter<>(Duration.ofDays(1), System::nanoTime);
   private final PostmasterLimiter postmasterLimiter = new PostmasterLimiter(System::nanoTime);
 
-  /** Creates a processor. */
+  /**
+   * @param isSenderGone returns whether the account of a message was removed, or has lost its
+   *     domain
+   */
   public ReportProcessor(
       Supplier<Optional<ReportSettings>> settings,
       SignedReturnPaths returnPaths,
       SrsSenders forwarded,
       QueueFeedback queue,
       ReportRecorder recorder,
-      ZoneChooser router) {
+      ZoneChooser router,
+      Predicate<Envelope> isSenderGone) {
+    this.isSenderGone = isSenderGone;
     this.settings = settings;
     this.returnPaths = returnPaths;
     this.forwarded = forwarded;
@@ -197,13 +204,15 @@ public final class ReportProcessor {
    *
    * @param recognized whether the mail is a report; mail of people must reach somebody
    */
-  private static Optional<String> nextRecipient(
+  private Optional<String> nextRecipient(
       ReportSettings settings, Subject subject, ParsedReport report, boolean recognized) {
     if (report.kind() == ReportKind.COMPLAINT_REPORT) {
       return recognized ? Optional.empty() : Optional.of(settings.postmaster());
     }
     String sender = subject.message().envelope().getSender();
-    if (settings.forwardToSender() && !sender.isEmpty()) {
+    if (settings.forwardToSender()
+        && !sender.isEmpty()
+        && !isSenderGone.test(subject.message().envelope())) {
       boolean unwanted =
           recognized && AsciiCase.equal(subject.delivery().delivery().getNotify(), NEVER);
       return unwanted ? Optional.empty() : Optional.of(sender);

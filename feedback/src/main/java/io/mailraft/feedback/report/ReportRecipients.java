@@ -9,6 +9,7 @@ import io.mailraft.router.EmailAddresses;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -33,6 +34,7 @@ public final class ReportRecipients implements RecipientDomains {
   private final Supplier<Optional<ReportSettings>> settings;
   private final SignedReturnPaths returnPaths;
   private final SrsSenders forwarded;
+  private final Predicate<String> isReturnPathDomain;
   private final String postmaster;
 
   /**
@@ -42,7 +44,9 @@ public final class ReportRecipients implements RecipientDomains {
       Supplier<Optional<ReportSettings>> settings,
       SignedReturnPaths returnPaths,
       SrsSenders forwarded,
+      Predicate<String> isReturnPathDomain,
       String postmaster) {
+    this.isReturnPathDomain = isReturnPathDomain;
     this.settings = settings;
     this.returnPaths = returnPaths;
     this.forwarded = forwarded;
@@ -84,7 +88,7 @@ public final class ReportRecipients implements RecipientDomains {
     }
     String domain = domainOf(recipient).orElse("");
     String local = localPart(recipient);
-    boolean reports = domain.equals(current.get().domain());
+    boolean reports = domain.equals(current.get().domain()) || isReturnPathDomain.test(domain);
     // The signature decides for the domains of accounts, so reports also arrive after such a domain
     // was changed.
     if (!reports

@@ -5,16 +5,16 @@ import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ReturnPaths;
+import io.mailraft.mail.dkim.SigningPermission;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.runtime.task.PeriodicTasks;
-import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretStore;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Return paths that identify deliveries (VERP), signed with a key that all nodes share.
@@ -34,18 +34,17 @@ public final class SignedReturnPaths implements ReturnPaths {
   private final CurrentSettings document;
   private final GeneratedKey key;
   private final InstantSource clock;
-  private final Function<String, SendingPolicy> accounts;
+  private final Predicate<Claim> isForwarded;
 
   /**
    * @param document current cluster document; empty before the node has read one
-   * @param accounts returns the settings of the account with an id
    */
   public SignedReturnPaths(
       CurrentSettings document,
       SecretStore secrets,
       InstantSource clock,
-      Function<String, SendingPolicy> accounts) {
-    this.accounts = accounts;
+      Predicate<Claim> isForwarded) {
+    this.isForwarded = isForwarded;
     this.document = document;
     this.key =
         new GeneratedKey(
@@ -80,6 +79,11 @@ public final class SignedReturnPaths implements ReturnPaths {
         || claim.message().sender().isEmpty()) {
       return Optional.empty();
     }
+    Optional<String> own = ownDomain(claim);
+    // A return path of the operator could let a foreign From address pass DMARC.
+    if (own.isEmpty() && claim.message().signing().foreignFrom()) {
+      return Optional.empty();
+    }
     // All attempts have the same return path, because greylisting hosts compare it.
     long ageNanos = System.nanoTime() - claim.message().bornNanos();
     long bornMillis = clock.millis() - TimeUnit.NANOSECONDS.toMillis(ageNanos);
@@ -88,13 +92,21 @@ public final class SignedReturnPaths implements ReturnPaths {
             MessageId.parse(claim.messageId()),
             claim.seq(),
             (int) (bornMillis / DAY_MILLIS) + VALID_DAYS);
-    return Optional.of(
-        path.sign(signing.get())
-            + '@'
-            + accounts
-                .apply(claim.flow().sender().owner())
-                .returnPathDomain()
-                .orElse(current.get().domain()));
+    return Optional.of(path.sign(signing.get()) + '@' + own.orElse(current.get().domain()));
+  }
+
+  /**
+   * Forwarded mail does not get the return path of its From domain, because SPF for it is worth a
+   * signature.
+   */
+  private Optional<String> ownDomain(Claim claim) {
+    SigningPermission permission = claim.message().signing();
+    return Optional.of(permission.returnPathDomain())
+        .filter(domain -> !domain.isEmpty())
+        .filter(
+            _ ->
+                permission.right().namesDomain()
+                    || !(permission.forwarded() || isForwarded.test(claim)));
   }
 
   /** Returns the settings for mail of a zone; empty if it keeps its senders. */

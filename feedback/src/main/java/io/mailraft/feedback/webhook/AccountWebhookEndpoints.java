@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,7 +100,9 @@ public final class AccountWebhookEndpoints {
     String secret = StandardWebhooks.newSecret();
     String id;
     try {
-      id = webhooks.add(account.id(), request::applyTo, secret, request.authorization().orElse(""));
+      id =
+          webhooks.add(
+              account.id(), settings(request, account), secret, request.authorization().orElse(""));
     } catch (SecretsUnavailableException e) {
       throw unavailable(e);
     }
@@ -108,11 +111,28 @@ public final class AccountWebhookEndpoints {
     exchange.json(HttpStatus.CREATED, Json.of(json(added).put("secret", secret)));
   }
 
+  /**
+   * The key that sets the URL counts as the creator, because a leaked one could redirect the
+   * events.
+   */
+  private Consumer<StoredAccountWebhook.Builder> settings(Request request, Account account)
+      throws AccountException {
+    List<String> lineage = calls.lineage(account);
+    return webhook -> {
+      String before = webhook.getUrl();
+      request.applyTo(webhook);
+      if (!webhook.getUrl().equals(before)) {
+        webhook.clearCreatedBy().addAllCreatedBy(lineage);
+      }
+    };
+  }
+
   private void change(HttpCall exchange, Account account)
       throws IOException, QueueException, AccountException {
     Request request = read(exchange);
     try {
-      webhooks.change(account.id(), exchange.path("id"), request::applyTo, request.authorization());
+      webhooks.change(
+          account.id(), exchange.path("id"), settings(request, account), request.authorization());
     } catch (SecretsUnavailableException e) {
       throw unavailable(e);
     }

@@ -10,7 +10,6 @@ import io.mailraft.config.hook.SelfServiceLimits;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.hook.WebhookConfig.Format;
 import io.mailraft.config.hook.WebhookReader;
-import io.mailraft.config.quota.Quotas;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
@@ -23,6 +22,7 @@ import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountException.Reason;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.ApiKey;
+import io.mailraft.security.account.KeyCreations;
 import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsUnavailableException;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * <p>The key of an entry is a hash of the account's id and the number of a slot. So two nodes that
  * add endpoints at the same time cannot exceed the limit of the account.
  */
-public final class AccountWebhooks implements KeyValueTable.Listener {
+public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreations {
   /** Beginning of each id. No name in the cluster document has a dot. */
   static final String ID_PREFIX = "wh.";
 
@@ -264,7 +264,7 @@ public final class AccountWebhooks implements KeyValueTable.Listener {
         new EventFilter(
             stored.getEventsList(),
             List.of(),
-            List.of(Quotas.account(AccountIds.name(stored.getAccountId()))),
+            List.of(AccountIds.name(stored.getAccountId())),
             stored.getTagsList()),
         WebhookReader.BATCH,
         WebhookReader.REQUEST_BYTES,
@@ -445,6 +445,26 @@ public final class AccountWebhooks implements KeyValueTable.Listener {
   void remove(String accountId, String id) throws AccountException, QueueException {
     Endpoint endpoint = stored(accountId, id);
     write(NAMESPACE.delete(endpoint.key(), endpoint.revision()));
+  }
+
+  @Override
+  public Map<String, List<String>> creators(String accountId) {
+    return stored(accountId).stream()
+        .map(Endpoint::stored)
+        .collect(
+            Collectors.toMap(
+                webhook -> "webhook " + webhook.getId(), StoredAccountWebhook::getCreatedByList));
+  }
+
+  @Override
+  public void removeCreatedBy(String accountId, String keyId) throws QueueException {
+    entries.commit(
+        () ->
+            stored(accountId).stream()
+                .filter(endpoint -> endpoint.stored().getCreatedByList().contains(keyId))
+                .map(endpoint -> NAMESPACE.delete(endpoint.key(), endpoint.revision()))
+                .toList());
+    refresh();
   }
 
   /** Deletes the endpoints of removed accounts. */

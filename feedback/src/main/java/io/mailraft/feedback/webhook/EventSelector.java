@@ -4,7 +4,6 @@ import io.mailraft.api.EventNames;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.hook.EventFilter;
-import io.mailraft.config.quota.Quotas;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
@@ -38,7 +37,9 @@ public final class EventSelector {
   public boolean matches(MessageEvent event) {
     if ((owner.isPresent() && !owner.equals(owner(event)))
         || !matches(filter.types(), EventNames.of(event.what()))
-        || !matches(filter.accounts(), account(event))) {
+        || !matches(filter.accounts(), account(event))
+        || (!filter.accounts().isEmpty()
+            && owner(event).filter(history.accounts()::isReplaced).isPresent())) {
       return false;
     }
     if (event.message().id().equals(MessageId.CLUSTER)) {
@@ -60,10 +61,9 @@ public final class EventSelector {
 
   /** Returns the name by which a filter selects the account of an event; empty if it has none. */
   static String account(MessageEvent event) {
-    return Quotas.account(
-        event.message().id().equals(MessageId.CLUSTER)
-            ? owner(event).map(AccountIds::name).orElse(event.what().getCluster().getAccount())
-            : MessageOwner.userName(event.message().envelope()));
+    return event.message().id().equals(MessageId.CLUSTER)
+        ? owner(event).map(AccountIds::name).orElse(event.what().getCluster().getAccount())
+        : MessageOwner.userName(event.message().envelope());
   }
 
   private static boolean matches(List<String> allowed, String value) {

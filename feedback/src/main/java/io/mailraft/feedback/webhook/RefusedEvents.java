@@ -4,6 +4,7 @@ import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.stored.StoredRefusedEvent;
 import io.mailraft.api.stored.StoredRefusedEvents;
 import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.shard.row.StoredTexts;
@@ -82,6 +83,21 @@ final class RefusedEvents {
 
   private static boolean has(List<StoredRefusedEvent> events, RequestFormat.Entry entry) {
     return events.stream().anyMatch(event -> event.getId().equals(entry.id()));
+  }
+
+  /** Deletes the events that are no longer listed, because they name recipients (I17). */
+  void deleteExpired() throws QueueException {
+    for (String name : entries.all(NAMESPACE, "").map(Row::key).toList()) {
+      var _ =
+          entries.update(
+              NAMESPACE,
+              name,
+              stored ->
+                  Optional.of(current(stored))
+                      .filter(events -> !events.isEmpty())
+                      .map(
+                          events -> StoredRefusedEvents.newBuilder().addAllEvents(events).build()));
+    }
   }
 
   /** Empties the list of an endpoint. Returns the number of its events. */

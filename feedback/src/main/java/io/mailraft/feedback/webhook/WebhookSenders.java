@@ -102,6 +102,7 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
   private void deleteOldStates() throws QueueException {
     if (queue.entries().leading()) {
       ofAccounts.deleteOrphans();
+      new RefusedEvents(queue.entries(), clock).deleteExpired();
       documentStates.deleteExcept(
           () -> {
             ofAccounts.refresh();

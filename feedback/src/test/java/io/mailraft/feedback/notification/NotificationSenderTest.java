@@ -29,7 +29,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -69,7 +68,7 @@ class NotificationSenderTest {
                 ConfigLoader.defaults(),
                 slow,
                 (_, _) -> false,
-                Optional::empty,
+                (_, _, _) -> false,
                 InstantSource.system(),
                 metrics)) {
       Await.until(TIMEOUT, "the queue is ready", () -> queue.notReadyReason().isEmpty());
@@ -98,7 +97,7 @@ class NotificationSenderTest {
                 ConfigLoader.defaults(),
                 _ -> (_, _) -> new ZoneDecision("default", RoutingRule.DEFAULT, "", List.of()),
                 (_, _) -> false,
-                Optional::empty,
+                (_, _, _) -> false,
                 InstantSource.system(),
                 new SimpleMeterRegistry())) {
       Await.until(TIMEOUT, "the queue is ready", () -> queue.notReadyReason().isEmpty());

@@ -50,7 +50,7 @@ class QuotaMonitorTest {
   }
 
   private static void assertRefused(Queue queue) {
-    assertThatThrownBy(() -> queue.charge("Shop", Set.of(), 1))
+    assertThatThrownBy(() -> queue.charge("shop", Set.of(), 1, 1))
         .isInstanceOf(QueueException.class)
         .hasMessageContaining("quota exceeded");
   }
@@ -75,11 +75,11 @@ class QuotaMonitorTest {
       try (QuotaMonitor monitor = new QuotaMonitor(queue, InstantSource.system())) {
         monitor.start();
         for (int i = 0; i < LIMIT / 2; i++) {
-          queue.charge("Shop", Set.of(), 1);
+          queue.charge("shop", Set.of(), 1, 1);
         }
         assertThat(events(queue)).isEmpty();
         for (int i = LIMIT / 2; i < LIMIT; i++) {
-          queue.charge("Shop", Set.of(), 1);
+          queue.charge("shop", Set.of(), 1, 1);
         }
         Await.until(TIMEOUT, "the first event", () -> events(queue).size() == 1);
         assertRefused(queue);
@@ -88,9 +88,9 @@ class QuotaMonitorTest {
       try (QuotaMonitor next = new QuotaMonitor(queue, InstantSource.system())) {
         next.start();
         assertRefused(queue);
-        queue.charge("other", Set.of(), LIMIT);
+        queue.charge("other", Set.of(), LIMIT, 1);
         for (int i = 1; i < LIMIT; i++) {
-          queue.charge("other", Set.of(), 1);
+          queue.charge("other", Set.of(), 1, 1);
         }
         Await.until(TIMEOUT, "the event of another account", () -> events(queue).size() == 3);
       }

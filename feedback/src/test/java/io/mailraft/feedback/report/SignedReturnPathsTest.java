@@ -12,7 +12,6 @@ import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.runtime.task.PeriodicTasks;
-import io.mailraft.security.account.SendingPolicy;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -70,7 +69,7 @@ final class SignedReturnPathsTest {
               () -> Optional.of(document),
               new SecretStore(key, agreement, queue.entries()),
               clock,
-              _ -> SendingPolicy.DEFAULT);
+              _ -> false);
       assertThat(paths.of(claim("default", "shop@example.com", Duration.ZERO))).isEmpty();
       assertThat(paths.check("bob")).isEqualTo(Validity.FORGED);
       assertThat(paths.check("bounce-" + "0".repeat(18) + "-1-1-" + "0".repeat(20)))

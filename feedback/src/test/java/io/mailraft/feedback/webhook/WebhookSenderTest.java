@@ -282,8 +282,8 @@ class WebhookSenderTest {
               new EventFilter(
                   List.of("cancelled"), List.of("default"), List.of("ann"), List.of("a", "b")),
               100));
-      MessageId wanted = submit("Ann", "b", "c");
-      for (MessageId id : List.of(submit("bob", "b"), submit("ann", "c"), submit("ann"), wanted)) {
+      MessageId wanted = submit("ann", "b", "c");
+      for (MessageId id : List.of(submit("Ann", "b"), submit("ann", "c"), submit("ann"), wanted)) {
         assertThat(queue.operations().cancel(id, 1, "test"))
             .isEqualTo(MessageOperations.Result.DONE);
       }

@@ -148,6 +148,14 @@ public final class HttpAuthenticator implements DecoratingHttpServiceFunction {
     return switch (result) {
       case AuthResult.Accepted accepted -> {
         Account account = accepted.account();
+        if (account.isOperator()
+            && account.keyId().isEmpty()
+            && authenticator.sessions().filter(all -> !all.settings().passwords()).isPresent()) {
+          yield JsonErrorHandler.respond(
+              context.path(),
+              HttpStatus.FORBIDDEN,
+              "passwords are switched off for operators (console.passwords); use single sign-on, or an API key for programs");
+        }
         account.attachTo(context, () -> authenticator.isCurrent(account));
         yield delegate.serve(context, request);
       }

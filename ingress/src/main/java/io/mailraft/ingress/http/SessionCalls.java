@@ -37,7 +37,7 @@ import java.util.function.BiConsumer;
  * cannot read, and that browsers do not send with requests of other web sites.
  */
 public final class SessionCalls {
-  static final String PATH = "/v1/session";
+  public static final String PATH = "/v1/session";
 
   /**
    * Header that requests with a session cookie need if they change something. Web pages of other

@@ -46,7 +46,7 @@ final class HelloCommand extends SmtpCommand {
     return "250-"
         + context.config().hostname()
         + "\r\n250-PIPELINING\r\n250-SIZE "
-        + context.config().limits().maxMessageBytes()
+        + context.context().limits().maxMessageBytes()
         + (!tls && context.security().identity().isPresent() ? "\r\n250-STARTTLS" : "")
         + "\r\n";
   }

@@ -56,7 +56,7 @@ final class MailCommand extends SmtpCommand {
     if (read != Reply.OK) {
       session.refuse(read);
 
-    } else if (parameters.size() > session.listenerContext().config().limits().maxMessageBytes()) {
+    } else if (parameters.size() > session.listenerContext().context().limits().maxMessageBytes()) {
       session.reply(Reply.TOO_LARGE);
     } else {
       // Scripts and appliances send names like "root". Postfix completes them, too.

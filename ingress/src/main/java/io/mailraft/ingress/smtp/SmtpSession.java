@@ -424,7 +424,7 @@ final class SmtpSession {
   private SenderRights rights() {
     ListenerSecurity security = listenerContext.security();
     return account
-        .map(known -> SenderRights.of(known, security::reservations))
+        .map(known -> SenderRights.of(known, this::isAccountCurrent, security::reservations))
         .orElseGet(
             () ->
                 SenderRights.withoutAccount(

@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.BodyForm;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.log.Signing;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.submission.InvalidContentException.Fault;
 import io.mailraft.mail.dkim.BodyScanner;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
-import io.mailraft.mail.header.SendingZoneHeader;
+import io.mailraft.mail.header.RoutedHeaders;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
@@ -23,10 +24,10 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.shard.row.SubjectWords;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.router.EmailAddresses;
-import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.security.account.Account;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -235,14 +236,12 @@ public final class IncomingMessage implements AutoCloseable {
     // Hooks can use other domains than the client.
     SenderCheck.check(client.rights(), mail.sender(), parsed);
     started.inspectHeaders(
-        reserved.orElseThrow().id(), headers, routed(parsed), client, mail, decision);
-  }
-
-  private RoutingHeaders routed(ParsedHeaders parsed) {
-    return options
-        .zone()
-        .<RoutingHeaders>map(zone -> new SendingZoneHeader(parsed, zone))
-        .orElse(parsed);
+        reserved.orElseThrow().id(),
+        headers,
+        new RoutedHeaders(parsed, options.zone(), false),
+        client,
+        mail,
+        decision);
   }
 
   private Upload beginUpload() {
@@ -330,9 +329,19 @@ public final class IncomingMessage implements AutoCloseable {
     Set<String> tags = tags(messageHeaders);
     QueueInstructions instructions =
         new QueueInstructions(context.rules(), options, messageHeaders, hookDecision, clientInfo);
+    if (!clientInfo.rights().isLoginValid().getAsBoolean()) {
+      String text = "The account or its API key was changed or removed; log in again";
+      throw new QueueException(Reason.BUSY, text, text);
+    }
+    Signing signing = SigningDecision.of(clientInfo.rights(), sender, messageHeaders, returning);
     Upload complete = upload.orElseThrow();
     RecipientRoutes routes =
-        new RecipientRoutes(context, clientInfo, routed(messageHeaders), sender, hookDecision);
+        new RecipientRoutes(
+            context,
+            clientInfo,
+            new RoutedHeaders(messageHeaders, options.zone(), signing.getForeignFrom()),
+            sender,
+            hookDecision);
     List<Recipient> recipients =
         routes.recipients(mail.recipients(), hooks, inspection.map(MessageInspection::result));
     String subject = messageHeaders.subject();
@@ -367,13 +376,8 @@ public final class IncomingMessage implements AutoCloseable {
                 sender.isEmpty() ? "" : context.conditions(headers.automatic() || isDaemon(sender)))
             .setReturned(mail.returned())
             .setEnvelopeId(mail.envelopeId())
-            .setSigning(
-                SigningDecision.of(
-                    clientInfo.rights(),
-                    sender,
-                    messageHeaders,
-                    returning,
-                    isForwarded(sender, recipients)))
+            .setApiKey(clientInfo.rights().account().flatMap(Account::keyId).orElse(""))
+            .setSigning(signing.toBuilder().setForwarded(isForwarded(sender, recipients)))
             .addAllSkippedZones(SkippedZoneLog.of(routes.skipped()));
     hookDecision.writeTo(envelope);
     MessageId id =
@@ -382,7 +386,9 @@ public final class IncomingMessage implements AutoCloseable {
             envelope.build(),
             instructions,
             recipients,
-            senderDomains(messageHeaders, routes.input()));
+            signing.getForeignFrom()
+                ? Set.of(signing.getDomain())
+                : senderDomains(messageHeaders, routes.input()));
     SkippedZoneLog.log(LOG, id, routes.skipped());
     return new AcceptedMessage(id, recipients.size(), complete.bytes(), !id.equals(complete.id()));
   }
@@ -472,7 +478,7 @@ public final class IncomingMessage implements AutoCloseable {
       }
       QuotaReservation reservation;
       try {
-        reservation = context.charge(envelope.getUser(), senderDomains, recipients.size());
+        reservation = context.charge(envelope.getUser(), senderDomains, recipients.size(), bytes);
       } catch (QueueException e) {
         // The first request, possibly on another node, may have used up the quota a moment ago.
         first = e.reason() == Reason.OVER_QUOTA ? complete.findOriginal() : first;

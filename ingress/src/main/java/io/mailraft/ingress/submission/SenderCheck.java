@@ -1,10 +1,12 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.value.DomainName;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.router.EmailAddresses;
+import io.mailraft.security.account.DomainOwners.Ownership;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -29,6 +31,8 @@ public final class SenderCheck {
     }
     if (!sender.isEmpty()) {
       checkDomain(rights, EmailAddresses.domainOf(sender).orElse(""), "MAIL FROM");
+    } else if (!rights.allowsNullSender()) {
+      throw forbidden("The account cannot send mail with the null sender");
     }
   }
 
@@ -40,11 +44,26 @@ public final class SenderCheck {
   static void check(SenderRights rights, String sender, ParsedHeaders headers)
       throws QueueException {
     checkSender(rights, sender);
-    if (!rights.limits().anyDomain()) {
+    if (!rights.allowsAllDomains()) {
+      Optional<String> list = listDomain(rights, sender);
       for (String domain : fromDomains(headers)) {
-        checkDomain(rights, domain, "From field");
+        // The signature of a list would count for each address within its domain.
+        if (list.isEmpty() || domain.isEmpty() || DomainName.isWithin(domain, list.get())) {
+          checkDomain(rights, domain, "From field");
+        }
       }
     }
+  }
+
+  /**
+   * Returns the domain that signs for a mailing list or forwarder; empty for other clients, and for
+   * a foreign envelope sender.
+   */
+  static Optional<String> listDomain(SenderRights rights, String sender) throws QueueException {
+    String domain = EmailAddresses.domainOf(sender).orElse("");
+    return rights.limits().policy().foreignFrom() && rights.right(domain).namesDomain()
+        ? Optional.of(rights.ownership(domain).map(Ownership::name).orElse(domain))
+        : Optional.empty();
   }
 
   /** Returns the domains of all addresses in From. An empty text stands for invalid ones. */

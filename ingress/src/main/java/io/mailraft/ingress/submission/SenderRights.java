@@ -2,12 +2,19 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.mail.dkim.SigningPermission.Right;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.store.StoreException;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
+import io.mailraft.security.account.DomainOwners.Ownership;
 import io.mailraft.security.account.Reservations;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -15,22 +22,37 @@ import java.util.function.Supplier;
  * Rights of a client that submits mail.
  *
  * @param maySend whether the client can submit mail at all
+ * @param isLoginValid returns whether the account and its key are still as at the login
  * @param reserved returns the domains and zones that accounts have now; empty before the node has
  *     read them
  */
 public record SenderRights(
-    boolean maySend, AccountLimits limits, Supplier<Optional<Reservations>> reserved) {
+    boolean maySend,
+    AccountLimits limits,
+    Optional<Account> account,
+    BooleanSupplier isLoginValid,
+    Supplier<Optional<Reservations>> reserved) {
   /** No right to send. */
   public static final SenderRights NONE =
-      new SenderRights(false, AccountLimits.NONE, Optional::empty);
+      new SenderRights(false, AccountLimits.NONE, Optional.empty(), () -> true, Optional::empty);
 
-  /** Rights of the node itself, and of operators on the admin port. */
-  public static final SenderRights UNLIMITED =
-      new SenderRights(true, AccountLimits.ANY_DOMAIN, () -> Optional.of(Reservations.NONE));
+  /** Rights of the node itself. */
+  public static final SenderRights UNLIMITED = trusted(() -> Optional.of(Reservations.NONE));
+
+  /** Returns the rights of an operator on the admin port. */
+  public static SenderRights trusted(Supplier<Optional<Reservations>> reserved) {
+    return new SenderRights(true, AccountLimits.ANY_DOMAIN, Optional.empty(), () -> true, reserved);
+  }
 
   /** Returns the rights of an account. */
-  public static SenderRights of(Account account, Supplier<Optional<Reservations>> reserved) {
-    return new SenderRights(account.has(AccessRight.SEND), account.limits(), reserved);
+  public static SenderRights of(
+      Account account, BooleanSupplier isLoginValid, Supplier<Optional<Reservations>> reserved) {
+    return new SenderRights(
+        account.has(AccessRight.SEND),
+        account.limits(),
+        Optional.of(account),
+        isLoginValid,
+        reserved);
   }
 
   /** Returns the rights of a client that a listener admits without an account. */
@@ -39,38 +61,94 @@ public record SenderRights(
     return new SenderRights(
         maySend && !listener.required(),
         listener.anyDomain() ? AccountLimits.ANY_DOMAIN : AccountLimits.NONE,
+        Optional.empty(),
+        () -> true,
         reserved);
   }
 
-  /**
-   * Returns why the client cannot send mail from a domain; empty if it can.
-   *
-   * @param domain empty for an invalid domain, which receivers could read as a reserved one
-   * @throws QueueException if the node has not read the accounts yet
-   */
-  public Optional<String> problem(String domain) throws QueueException {
-    if (limits.anyDomain() || limits.namesDomain(domain)) {
-      return Optional.empty();
+  private String accountId() {
+    return account.map(Account::id).orElse("");
+  }
+
+  /** Returns whether no sender domain is refused. */
+  boolean allowsAllDomains() {
+    return limits.anyDomain() && limits.keyDomains().isEmpty();
+  }
+
+  /** Returns whether the client can send mail that gets no bounces, and thus hides its results. */
+  boolean allowsNullSender() throws QueueException {
+    return limits.anyDomain() || account.isEmpty() || !reservedNow().document().untrustedAccounts();
+  }
+
+  /** Returns the domain of the cluster that covers a name. */
+  Optional<Ownership> ownership(String domain) throws QueueException {
+    return read(now -> now.domains().find(domain));
+  }
+
+  /** Returns the right of the client to the keys of a domain. */
+  Right right(String domain) throws QueueException {
+    if (!limits.keyAllows(domain)) {
+      return Right.NONE;
     }
-    String name = domain.isEmpty() ? "an invalid domain" : domain;
-    if (!limits.domains().isEmpty()) {
-      return Optional.of("The account cannot send mail from " + name);
+    if (!limits.granted().isEmpty()
+        && limits.granted().stream().noneMatch(pattern -> pattern.matches(domain))) {
+      return Right.NONE;
     }
-    if (domain.isEmpty() && !reservedNow().patterns().isEmpty()) {
-      return Optional.of("Cannot send mail from " + name);
+    Optional<Ownership> found = ownership(domain);
+    if (found.filter(owned -> owned.includes(accountId())).isPresent()) {
+      return Right.OWNER;
     }
-    return reservedNow().contains(domain)
-        ? Optional.of("The domain " + domain + " is reserved for other accounts")
-        : Optional.empty();
+    if (!limits.granted().isEmpty()) {
+      return Right.GRANTED;
+    }
+    if (!limits.anyDomain()) {
+      return Right.NONE;
+    }
+    // A session of an operator has no credential, and no account whose rights could be read later.
+    return account.filter(known -> !known.credential().isEmpty()).isPresent()
+        ? Right.ANY_DOMAIN
+        : Right.TRUSTED;
   }
 
   /**
-   * Returns the closest parent of a domain that is reserved for other accounts.
+   * Returns why the client cannot send mail from a domain; empty if it can. Other clients than
+   * owners can use the domains that the cluster does not have, unless they have had a domain or are
+   * not trusted.
    *
-   * @throws QueueException if the node has not read the accounts yet
+   * @param domain empty for an invalid domain, which receivers could read as that of another owner
+   * @throws QueueException if the node cannot read the accounts and domains now
    */
-  Optional<String> reservedParent(String domain) throws QueueException {
-    return limits.anyDomain() ? Optional.empty() : reservedNow().closestParent(domain, limits);
+  public Optional<String> problem(String domain) throws QueueException {
+    if (allowsAllDomains() || right(domain) != Right.NONE) {
+      return Optional.empty();
+    }
+    String name = domain.isEmpty() ? "an invalid domain" : domain;
+    if (!limits.keyAllows(domain)) {
+      return Optional.of("The API key cannot send mail from " + name);
+    }
+    return read(
+        now -> {
+          if (!limits.granted().isEmpty() || now.needsOwnDomain(accountId())) {
+            return Optional.of("The account cannot send mail from " + name);
+          }
+          List<String> own = now.document().ownDomains();
+          if (domain.isEmpty()) {
+            return Optional.of("Cannot send mail from " + name)
+                .filter(_ -> !own.isEmpty() || !now.domains().isEmpty());
+          }
+          return now.domains().find(domain).isPresent()
+                  || own.stream().anyMatch(parent -> DomainName.isWithin(domain, parent))
+              ? Optional.of("The domain " + domain + " is reserved for its owners")
+              : Optional.empty();
+        });
+  }
+
+  private <T> T read(Function<Reservations, T> reader) throws QueueException {
+    try {
+      return reader.apply(reservedNow());
+    } catch (StoreException e) {
+      throw new QueueException(Reason.BUSY, "the domains cannot be read now", e);
+    }
   }
 
   /**

@@ -2,16 +2,17 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Signing;
-import io.mailraft.api.log.SigningScope;
+import io.mailraft.api.log.SigningRight;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.dkim.SigningPermission;
-import io.mailraft.mail.dkim.SigningPermission.Scope;
+import io.mailraft.mail.dkim.SigningPermission.Right;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.router.EmailAddresses;
+import io.mailraft.security.account.DomainOwners.Ownership;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +26,8 @@ public final class SigningDecision {
   /** Most domains in the From field of a message that is signed. */
   private static final int DOMAINS_MAX = 10;
 
+  private static final String PREFIX = "SIGN_";
+
   private SigningDecision() {}
 
   /**
@@ -33,7 +36,7 @@ public final class SigningDecision {
    * @param reason text for the timeline
    */
   public static Signing never(String reason) {
-    return Signing.newBuilder().setScope(SigningScope.SIGN_NEVER).setReason(reason).build();
+    return Signing.newBuilder().setRight(SigningRight.SIGN_NEVER).setReason(reason).build();
   }
 
   /**
@@ -41,15 +44,9 @@ public final class SigningDecision {
    * a domain by an address that is rewritten to this domain.
    *
    * @param returning whether the message returns to the sender of forwarded mail
-   * @param forwarded whether the message is forwarded mail for one of its recipients
    * @throws QueueException if the node has not read the accounts yet
    */
-  static Signing of(
-      SenderRights rights,
-      String sender,
-      ParsedHeaders headers,
-      boolean returning,
-      boolean forwarded)
+  static Signing of(SenderRights rights, String sender, ParsedHeaders headers, boolean returning)
       throws QueueException {
     String domain =
         headers
@@ -61,42 +58,40 @@ public final class SigningDecision {
     if (!domain.isEmpty()) {
       domains.add(domain);
     }
-    boolean named = !domain.isEmpty() && domains.stream().allMatch(rights.limits()::namesDomain);
-    if (returning && !named) {
-      return never("mail to the sender of forwarded mail (SRS) is not signed");
+    if (domains.size() > DOMAINS_MAX) {
+      return never("the From field has more than " + DOMAINS_MAX + " domains");
     }
-    if (!named) {
+    Right right = rights.right(domain);
+    for (String each : domains) {
+      Right other = rights.right(each);
+      right = right == Right.NONE || other.namesDomain() ? right : other;
+    }
+    if (!right.namesDomain()) {
+      if (returning) {
+        return never("mail to the sender of forwarded mail (SRS) is not signed");
+      }
+      if (SenderCheck.listDomain(rights, sender).isPresent()) {
+        String own = EmailAddresses.domainOf(sender).orElseThrow();
+        return decision(rights, rights.right(own), own).setForeignFrom(true).build();
+      }
       // Some receivers align signatures with these domains.
       for (String field : headers.values("from")) {
         domains.addAll(FromDomain.all(DomainName.folded(field)));
       }
     }
-    boolean ambiguous = domains.size() > 1 || domains.contains("");
-    Signing.Builder signing = Signing.newBuilder().setDomain(domain).setAmbiguous(ambiguous);
-    if (domains.size() > DOMAINS_MAX) {
-      return never("the From field has more than " + DOMAINS_MAX + " domains");
-    }
-    for (String each : domains) {
-      if (rights.problem(each).isPresent()) {
-        String reason = "the client cannot use the sender domain that a rule or hook has set";
-        return ambiguous
-            ? never(reason)
-            : signing
-                .setScope(forwarded ? SigningScope.SIGN_FORWARDED : SigningScope.SIGN_OTHER_DOMAINS)
-                .setReason(reason)
-                .build();
-      }
-      Optional<String> parent = rights.reservedParent(each);
-      if (each.equals(domain)) {
-        parent.ifPresent(signing::setReservedParent);
-      }
-      if (parent.isPresent() && ambiguous && !named) {
-        return never(parent.get() + " is reserved for other accounts");
-      }
-    }
-    SigningScope unnamed =
-        forwarded ? SigningScope.SIGN_FORWARDED : SigningScope.SIGN_UNLESS_FORWARDED;
-    return signing.setScope(named ? SigningScope.SIGN_ALWAYS : unnamed).build();
+    return decision(rights, right, domain)
+        .setAmbiguous(domains.size() > 1 || domains.contains(""))
+        .build();
+  }
+
+  private static Signing.Builder decision(SenderRights rights, Right right, String domain)
+      throws QueueException {
+    Optional<Ownership> found = rights.ownership(domain).filter(_ -> right != Right.NONE);
+    return Signing.newBuilder()
+        .setRight(SigningRight.valueOf(PREFIX + right.name()))
+        .setDomain(domain)
+        .setDomainId(found.map(Ownership::id).orElse(""))
+        .setReturnPathDomain(found.flatMap(Ownership::returnPathDomain).orElse(""));
   }
 
   /**
@@ -118,21 +113,18 @@ public final class SigningDecision {
 
   /** Returns the stored decision in the form that delivery uses. */
   public static SigningPermission stored(Envelope envelope) {
-    if (!envelope.hasSigning()) {
+    if (!envelope.hasSigning() || envelope.getSigning().getRight() == SigningRight.UNRECOGNIZED) {
       return SigningPermission.NONE;
     }
     Signing signing = envelope.getSigning();
     return new SigningPermission(
-        switch (signing.getScope()) {
-          case SIGN_NEVER, UNRECOGNIZED -> Scope.NEVER;
-          case SIGN_FORWARDED -> Scope.FORWARDED;
-          case SIGN_OTHER_DOMAINS -> Scope.OTHER_DOMAINS;
-          case SIGN_UNLESS_FORWARDED -> Scope.UNLESS_FORWARDED;
-          case SIGN_ALWAYS -> Scope.ALWAYS;
-        },
+        Right.valueOf(signing.getRight().name().substring(PREFIX.length())),
         signing.getDomain(),
-        signing.getReservedParent(),
+        signing.getDomainId(),
         signing.getAmbiguous(),
+        signing.getForwarded(),
+        signing.getForeignFrom(),
+        signing.getReturnPathDomain(),
         signing.getReason());
   }
 }

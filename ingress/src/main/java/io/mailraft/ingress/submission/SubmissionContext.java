@@ -68,7 +68,7 @@ public final class SubmissionContext {
 
   /** Returns the size limits of messages. */
   public MessageLimits limits() {
-    return limits;
+    return rules().untrustedAccounts() ? limits.forUntrustedAccounts() : limits;
   }
 
   /** Returns the clock for Date fields and the time of acceptance. */
@@ -139,9 +139,9 @@ public final class SubmissionContext {
     return uploads;
   }
 
-  QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
+  QuotaReservation charge(String account, Set<String> senderDomains, int recipients, long bytes)
       throws QueueException {
-    QuotaReservation reservation = rules().charge(account, senderDomains, recipients);
+    QuotaReservation reservation = rules().charge(account, senderDomains, recipients, bytes);
     onCharge.accept(reservation);
     return reservation;
   }

@@ -31,8 +31,8 @@ public interface SubmissionRules {
   default void checkAccount(String account) throws QueueException {}
 
   /** See {@link QueueAdmission#charge}. */
-  default QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
-      throws QueueException {
+  default QuotaReservation charge(
+      String account, Set<String> senderDomains, int recipients, long bytes) throws QueueException {
     return QuotaReservation.NONE;
   }
 
@@ -54,5 +54,10 @@ public interface SubmissionRules {
   /** Returns what automatic actions change of the mail of the account with an id. */
   default Restriction restriction(String account) {
     return Restriction.NONE;
+  }
+
+  /** Returns whether accounts belong to strangers. */
+  default boolean untrustedAccounts() {
+    return false;
   }
 }

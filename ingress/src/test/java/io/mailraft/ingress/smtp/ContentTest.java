@@ -7,7 +7,7 @@ import io.mailraft.api.log.BodyForm;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Signing;
-import io.mailraft.api.log.SigningScope;
+import io.mailraft.api.log.SigningRight;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.RunsAlone;
 import io.mailraft.harness.Tier;
@@ -59,7 +59,7 @@ class ContentTest {
                   .setNotify("FAILURE,DELAY")
                   .setSigning(
                       Signing.newBuilder()
-                          .setScope(SigningScope.SIGN_UNLESS_FORWARDED)
+                          .setRight(SigningRight.SIGN_TRUSTED)
                           .setDomain("shop.example"))
                   .build());
       assertThat(stored.recipients())

@@ -81,7 +81,8 @@ class IncomingMessageTest {
     }
 
     @Override
-    public QuotaReservation charge(String account, Set<String> senderDomains, int recipients)
+    public QuotaReservation charge(
+        String account, Set<String> senderDomains, int recipients, long bytes)
         throws QueueException {
       if (charged.incrementAndGet() > 1) {
         throw new QueueException(Reason.OVER_QUOTA, "one was all");

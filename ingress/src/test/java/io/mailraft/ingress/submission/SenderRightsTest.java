@@ -5,42 +5,82 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Signing;
-import io.mailraft.api.log.SigningScope;
+import io.mailraft.api.log.SigningRight;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
-import io.mailraft.config.value.DomainPattern;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.mail.dkim.SigningPermission;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
+import io.mailraft.security.account.DomainOwners;
+import io.mailraft.security.account.DomainOwners.Ownership;
 import io.mailraft.security.account.Reservations;
+import io.mailraft.security.account.SendingPolicy;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Senders, zones and signatures that a client gets while other accounts have reservations. */
 class SenderRightsTest {
+  private static final Map<String, String> OWNERS =
+      Map.of("bank.example", "BANK", "loans.bank.example", "LOANS", "express.example", "LIST");
+
   private static final Reservations RESERVED =
       new Reservations(
-          Stream.of("bank.example", "*.shop.example", "express.example", "loans.bank.example")
-              .map(DomainPattern::parse)
-              .collect(Collectors.toSet()),
-          Set.of("own", "default"));
+          new DomainOwners() {
+            @Override
+            public Optional<Ownership> find(String name) {
+              return Optional.ofNullable(OWNERS.get(name))
+                  .map(
+                      owner ->
+                          new Ownership(name + " 1", name, true, List.of(owner), Optional.empty()))
+                  .or(() -> DomainName.parent(name).flatMap(this::find));
+            }
+
+            @Override
+            public boolean isEmpty() {
+              return false;
+            }
+
+            @Override
+            public boolean hasHadDomain(String accountId) {
+              return OWNERS.containsValue(accountId);
+            }
+          },
+          Set.of("own", "default"),
+          ClusterDocumentSettings.NONE);
 
   enum Client {
     PLAIN(AccountLimits.NONE),
     ANY(AccountLimits.ANY_DOMAIN),
-    BANK(AccountLimits.ofHook(List.of("bank.example"), List.of("own"))),
-    LOANS(AccountLimits.ofHook(List.of("loans.bank.example", "free.example"), List.of()));
+    BANK(AccountLimits.ofHook(List.of(), List.of("own"))),
+    LOANS(AccountLimits.NONE),
+    HOOK(AccountLimits.ofHook(List.of("bank.example"), List.of("own"))),
+    LIST(
+        new AccountLimits(
+            List.of(),
+            false,
+            List.of(),
+            Set.of(),
+            List.of(),
+            List.of(),
+            0,
+            new SendingPolicy(
+                1, Priority.NORMAL, Optional.empty(), true, Optional.empty(), false)));
 
     @SuppressWarnings("ImmutableEnumChecker") // The record copies its collections.
     private final AccountLimits limits;
@@ -50,7 +90,10 @@ class SenderRightsTest {
     }
 
     SenderRights rights() {
-      return new SenderRights(true, limits, () -> Optional.of(RESERVED));
+      return SenderRights.of(
+          new Account(name(), false, Set.of(AccessRight.SEND), limits, "password"),
+          () -> true,
+          () -> Optional.of(RESERVED));
     }
   }
 
@@ -79,10 +122,10 @@ class SenderRightsTest {
       textBlock =
           """
           PLAIN | a@free.example      | a@free.example                 | ''
-          PLAIN | a@news.bank.example | a@shop.example                 | ''
-          PLAIN | a@bank.example      | a@free.example                 | The domain bank.example is reserved for other accounts (MAIL FROM)
-          PLAIN | ''                  | a@a.b.shop.example             | The domain a.b.shop.example is reserved for other accounts (From field)
-          PLAIN | a@free.example      | a@free.example, b@bank.example | The domain bank.example is reserved for other accounts (From field)
+          BANK  | a@news.bank.example | a@bank.example                 | ''
+          PLAIN | a@bank.example      | a@free.example                 | The domain bank.example is reserved for its owners (MAIL FROM)
+          PLAIN | ''                  | a@a.b.bank.example             | The domain a.b.bank.example is reserved for its owners (From field)
+          PLAIN | a@free.example      | a@free.example, b@bank.example | The domain bank.example is reserved for its owners (From field)
           PLAIN | a@bank..example     | a@free.example                 | Cannot send mail from an invalid domain (MAIL FROM)
           BANK  | ''                  | a@bank.example                 | ''
           BANK  | a@free.example      | a@bank.example                 | The account cannot send mail from free.example (MAIL FROM)
@@ -97,7 +140,7 @@ class SenderRightsTest {
   @ParameterizedTest
   @CsvSource({
     "true, false, true, ''",
-    "true, false, false, The domain bank.example is reserved for other accounts (MAIL FROM)",
+    "true, false, false, The domain bank.example is reserved for its owners (MAIL FROM)",
     "true, true, true, The account does not have the right to send mail",
     "false, false, true, The account does not have the right to send mail"
   })
@@ -113,7 +156,8 @@ class SenderRightsTest {
 
   @Test
   void i12_no_domain_is_free_before_the_accounts_are_read() {
-    SenderRights starting = new SenderRights(true, AccountLimits.NONE, Optional::empty);
+    SenderRights starting =
+        SenderRights.of(new Account("shop", false), () -> true, Optional::empty);
     assertThatThrownBy(() -> starting.problem("free.example")).isInstanceOf(QueueException.class);
   }
 
@@ -128,9 +172,9 @@ class SenderRightsTest {
 
   @Test
   void i12_the_limits_of_a_hook_replace_only_those_that_it_returns() {
-    AccountLimits bank = Client.BANK.limits;
+    AccountLimits bank = Client.HOOK.limits;
     assertThat(AccountLimits.ANY_DOMAIN.with(bank)).isEqualTo(bank);
-    assertThat(bank.with(AccountLimits.NONE)).isEqualTo(bank);
+    assertThat(bank.with(AccountLimits.NONE).zones()).isEqualTo(bank.zones());
     assertThat(AccountLimits.ANY_DOMAIN.with(AccountLimits.NONE).anyDomain()).isTrue();
   }
 
@@ -140,65 +184,58 @@ class SenderRightsTest {
       delimiter = '|',
       textBlock =
           """
-          BANK  | a@bank.example                       | plain     | SIGN_ALWAYS           | bank.example        | false | ''
-          BANK  | a@bank.example                       | returning | SIGN_ALWAYS           | bank.example        | false | ''
-          PLAIN | a@free.example                       | plain     | SIGN_UNLESS_FORWARDED | free.example        | false | ''
-          PLAIN | a@free.example                       | forwarded | SIGN_FORWARDED        | free.example        | false | ''
-          PLAIN | a@free.example                       | returning | SIGN_NEVER            | ''                  | false | ''
-          PLAIN | a@bank.example                       | plain     | SIGN_OTHER_DOMAINS    | bank.example        | false | ''
-          PLAIN | a@bank.example                       | forwarded | SIGN_FORWARDED        | bank.example        | false | ''
-          PLAIN | a@expre\u00df.example                | plain     | SIGN_NEVER            | ''                  | false | ''
-          PLAIN | a@free.example, b@other.example      | plain     | SIGN_UNLESS_FORWARDED | free.example        | true  | ''
-          PLAIN | a@free.example, b@bank.example       | plain     | SIGN_NEVER            | ''                  | false | ''
-          PLAIN | a@a.news.bank.example                | plain     | SIGN_UNLESS_FORWARDED | a.news.bank.example | false | bank.example
-          PLAIN | a@free.example, b@news.bank.example  | plain     | SIGN_NEVER            | ''                  | false | ''
-          ANY   | a@news.bank.example                  | plain     | SIGN_UNLESS_FORWARDED | news.bank.example   | false | ''
-          LOANS | a@loans.bank.example                 | plain     | SIGN_ALWAYS           | loans.bank.example  | false | bank.example
-          LOANS | a@free.example, b@loans.bank.example | plain     | SIGN_ALWAYS           | free.example        | true  | ''
+          BANK  | a@news.bank.example                  | false | SIGN_OWNER      | news.bank.example | false
+          BANK  | a@bank.example                       | true  | SIGN_OWNER      | bank.example      | false
+          BANK  | a@bank.example, b@loans.bank.example | false | SIGN_NONE       | bank.example      | true
+          LOANS | a@bank.example                       | false | SIGN_NONE       | bank.example      | false
+          HOOK  | a@bank.example                       | false | SIGN_GRANTED    | bank.example      | false
+          HOOK  | a@news.bank.example                  | false | SIGN_NONE       | news.bank.example | false
+          PLAIN | a@free.example                       | false | SIGN_NONE       | free.example      | false
+          PLAIN | a@free.example                       | true  | SIGN_NEVER      | ''                | false
+          ANY   | a@news.bank.example                  | false | SIGN_ANY_DOMAIN | news.bank.example | false
+          LIST  | a@bank.example                       | false | SIGN_OWNER      | express.example   | false
           """)
   void i12_only_domains_that_the_client_may_use_are_signed(
       Client client,
       String from,
-      String kind,
-      SigningScope scope,
+      boolean returning,
+      SigningRight right,
       String domain,
-      boolean ambiguous,
-      String reservedParent)
+      boolean ambiguous)
       throws QueueException {
     Signing signing =
-        SigningDecision.of(
-            client.rights(), "", from(from), kind.equals("returning"), kind.equals("forwarded"));
-    assertThat(signing.toBuilder().clearReason().build())
+        SigningDecision.of(client.rights(), "list@express.example", from(from), returning);
+    assertThat(signing.toBuilder().clearReason().clearDomainId().build())
         .isEqualTo(
             Signing.newBuilder()
-                .setScope(scope)
+                .setRight(right)
                 .setDomain(domain)
                 .setAmbiguous(ambiguous)
-                .setReservedParent(reservedParent)
+                .setForeignFrom(client == Client.LIST)
                 .build());
   }
 
   private static Signing signing(String sender, String from) throws QueueException {
-    return SigningDecision.of(Client.PLAIN.rights(), sender, from(from), false, false);
+    return SigningDecision.of(Client.PLAIN.rights(), sender, from(from), false);
   }
 
   @Test
   void i12_the_envelope_sender_counts_if_there_is_no_from_field() throws QueueException {
-    assertThat(signing("a@bank.example", "").getScope()).isEqualTo(SigningScope.SIGN_OTHER_DOMAINS);
+    assertThat(signing("a@bank.example", "").getRight()).isEqualTo(SigningRight.SIGN_NONE);
     assertThat(signing("a@free.example", "").getDomain()).isEqualTo("free.example");
     assertThat(signing("a@[192.0.2.1]", "").getDomain()).isEmpty();
-    assertThat(signing("", "").getScope()).isEqualTo(SigningScope.SIGN_UNLESS_FORWARDED);
+    assertThat(signing("", "").getRight()).isEqualTo(SigningRight.SIGN_NONE);
   }
 
   @ParameterizedTest
-  @CsvSource({"10, SIGN_UNLESS_FORWARDED", "11, SIGN_NEVER"})
-  void a_from_field_with_many_domains_is_not_signed(int domains, SigningScope scope)
+  @CsvSource({"10, SIGN_NONE", "11, SIGN_NEVER"})
+  void a_from_field_with_many_domains_is_not_signed(int domains, SigningRight scope)
       throws QueueException {
     String from =
         IntStream.range(0, domains)
             .mapToObj(n -> "a@d" + n + ".example")
             .collect(Collectors.joining(", "));
-    assertThat(signing("", from).getScope()).isEqualTo(scope);
+    assertThat(signing("", from).getRight()).isEqualTo(scope);
   }
 
   @Test
@@ -219,10 +256,13 @@ class SenderRightsTest {
     assertThat(SigningDecision.stored(decided))
         .isEqualTo(
             new SigningPermission(
-                SigningPermission.Scope.UNLESS_FORWARDED,
+                SigningPermission.Right.NONE,
                 "news.bank.example",
-                "bank.example",
+                "",
                 false,
+                false,
+                false,
+                "",
                 ""));
   }
 }

@@ -12,7 +12,9 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Calls the parsers of this package for the list in {@code ForeignParsers}. */
 public final class CheckParsers {
@@ -33,7 +35,8 @@ public final class CheckParsers {
   }
 
   public static Object dmarc(String record) {
-    return new DmarcCheck(txt(record)).check("example.com", Optional.of(true), true);
+    return new DmarcCheck(txt(record))
+        .check("example.com", Map.of("example.com", Optional.of(true)), Set.of("example.com"));
   }
 
   /** Verifies a signature against a record that has the right key after the given tags. */

@@ -60,7 +60,7 @@ class AccountTracesTest {
 zones:
   default: { $SINK }
   rival-pool: { $SINK }
-quotas: { accounts: { Outlet: { messages: 1/day } } }
+quotas: { accounts: { outlet: { messages: 1/day } } }
 """);
     customers = new Customers(node);
     node.setAccount(account(MARK, "rival.example").setOwnZone("rival-pool").setTrustRouting(true));
@@ -262,10 +262,10 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
 
   @Test
   void a_later_account_with_the_same_name_has_its_whole_quota() throws Exception {
-    node.setAccount(account("Outlet"));
-    Await.until(TIMEOUT, "the end of the quota", () -> statusOfMessage("Outlet") == 429);
-    node.removeAccount("Outlet");
-    node.setAccount(account("Outlet"));
+    node.setAccount(account("outlet"));
+    Await.until(TIMEOUT, "the end of the quota", () -> statusOfMessage("outlet") == 429);
+    node.removeAccount("outlet");
+    node.setAccount(account("outlet"));
 
     assertThat(
             node.admin()
@@ -276,7 +276,7 @@ quotas: { accounts: { Outlet: { messages: 1/day } } }
                 .getUsesList())
         .extracting(QuotaUse::getName, QuotaUse::getUsed)
         .containsExactly(tuple("outlet", 0L));
-    assertThat(customers.send("Outlet", "ada@example.net", "")).isNotEmpty();
+    assertThat(customers.send("outlet", "ada@example.net", "")).isNotEmpty();
   }
 
   @Test

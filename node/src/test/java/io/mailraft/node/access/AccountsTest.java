@@ -160,8 +160,8 @@ class AccountsTest extends SendApiCase {
 
   @Test
   void passwords_and_keys_log_in_until_they_are_removed() throws Exception {
-    add(account("ann"), Role.SEND);
-    AddKeyResponse key = addKey("ann");
+    add(account("ann"), Role.MANAGE);
+    AddKeyResponse key = addKey("ann", Role.MANAGE);
     assertThat(key.getUsage()).contains("HTTP Bearer  " + key.getSecret() + "\n");
     List<String> ways =
         List.of(
@@ -193,7 +193,7 @@ class AccountsTest extends SendApiCase {
 
   @Test
   void an_event_stream_ends_with_its_key() throws Throwable {
-    add(account("follower"), Role.SEND, Role.READ);
+    add(account("follower"), Role.MANAGE, Role.READ);
     AddKeyResponse key = addKey("follower", Role.READ);
     assertStreamEnds(
         "follower", "Authorization", "Bearer " + key.getSecret(), () -> removeKey("follower", key));
@@ -201,7 +201,7 @@ class AccountsTest extends SendApiCase {
 
   @Test
   void i12_an_event_stream_ends_with_its_session() throws Throwable {
-    add(account("watcher"), Role.SEND, Role.READ);
+    add(account("watcher"), Role.MANAGE, Role.READ);
     String cookie = cookie(request("POST", SESSION, login("watcher")));
     assertStreamEnds(
         "watcher",
@@ -244,7 +244,7 @@ class AccountsTest extends SendApiCase {
 
   @Test
   void an_account_sends_only_from_its_domains_and_networks_and_to_its_zones() throws Exception {
-    add(account("shop").addDomains("Shop.Example").addDomains("*.shop.example"), Role.SEND);
+    add(account("shop").addDomains("Shop.Example"), Role.MANAGE);
     String login = basic("shop", PASSWORD);
     assertThat(submit("a@shop.example", login).statusCode()).isEqualTo(202);
     assertThat(submit("a@news.shop.example", login).statusCode()).isEqualTo(202);
@@ -268,7 +268,7 @@ class AccountsTest extends SendApiCase {
       assertThat(smtp.content("From: \"Shop\" <a@shop.example>")).startsWith("250 ");
     }
 
-    add(account("helpdesk").addDomains("shop.example"), Role.SEND, Role.OPERATE);
+    add(account("helpdesk").addDomains("shop.example"), Role.MANAGE, Role.OPERATE);
     HttpResponse<String> test =
         request(
             "POST",
@@ -278,14 +278,14 @@ class AccountsTest extends SendApiCase {
             basic("helpdesk", PASSWORD));
     assertThat(test.statusCode()).as(test.body()).isEqualTo(403);
 
-    add(account("zoned").addZones("other"), Role.SEND);
+    add(account("zoned").addZones("other"), Role.MANAGE);
     assertThat(submit("a@one.example", basic("zoned", PASSWORD)).body())
         .contains("cannot use the zone default");
-    add(account("remote").addNetworks("192.0.2.0/24"), Role.SEND);
+    add(account("remote").addNetworks("192.0.2.0/24"), Role.MANAGE);
     assertThat(status(MESSAGES, basic("remote", PASSWORD))).isEqualTo(403);
     assertThat(status(MESSAGES, basic("remote", "wrong"))).isEqualTo(401);
     add(account("reader"), Role.READ);
-    assertThat(addKey("reader").getUsage())
+    assertThat(addKey("reader", Role.READ).getUsage())
         .contains("HTTP Bearer ", "/v1/admin/status")
         .doesNotContain("SMTP", "/v1/messages");
     assertThat(status(MESSAGES, basic("reader", PASSWORD))).isEqualTo(200);
@@ -299,13 +299,13 @@ class AccountsTest extends SendApiCase {
 
   @Test
   void invalid_changes_are_rejected() throws Exception {
-    add(account("fixed"), Role.SEND);
-    assertThatThrownBy(() -> add(account("fixed"), Role.SEND))
+    add(account("fixed"), Role.MANAGE);
+    assertThatThrownBy(() -> add(account("fixed"), Role.MANAGE))
         .isInstanceOf(AdminRefusedException.class)
         .hasMessageContaining("account fixed exists");
-    assertThatThrownBy(() -> add(account("a:b"), Role.SEND)).hasMessageContaining("invalid name");
+    assertThatThrownBy(() -> add(account("a:b"), Role.MANAGE)).hasMessageContaining("invalid name");
     assertThatThrownBy(() -> add(account("none"))).hasMessageContaining("no role");
-    assertThatThrownBy(() -> add(account("x").addDomains("a b"), Role.SEND))
+    assertThatThrownBy(() -> add(account("x").addDomains("a b"), Role.MANAGE))
         .hasMessageContaining("is not a domain");
     assertThatThrownBy(() -> addKey("fixed", Role.ADMIN))
         .hasMessageContaining("a role that its account does not have");
@@ -314,7 +314,7 @@ class AccountsTest extends SendApiCase {
 
   @Test
   void a_users_file_is_imported_once() throws Exception {
-    add(account("known"), Role.SEND);
+    add(account("known"), Role.MANAGE);
     String hash = "$2y$05$0ulfXbYkXRXKmUlmEc0Ma.OXZTXwRPrHGgjCTu6N7Sl/GZ3S7mnf2";
     ImportAccountsRequest request =
         ImportAccountsRequest.newBuilder()
@@ -327,7 +327,7 @@ class AccountsTest extends SendApiCase {
         call(
             AccountsGrpc.getGetAccountMethod(),
             GetAccountRequest.newBuilder().setName("boss").build());
-    assertThat(boss.getRolesList()).containsExactly(Role.SEND, Role.READ);
+    assertThat(boss.getRolesList()).containsExactly(Role.SEND, Role.MANAGE, Role.READ);
     assertThat(boss.getTrustRouting()).isTrue();
     assertThat(boss.getPassword()).isTrue();
   }
@@ -371,7 +371,7 @@ class AccountsTest extends SendApiCase {
   @Test
   void a_session_ends_with_its_account() throws Exception {
     add(account("visitor"), Role.READ);
-    add(account("sender"), Role.SEND);
+    add(account("sender"), Role.MANAGE);
     String cookie = cookie(request("POST", SESSION, login("visitor")));
     String second =
         cookie(request("POST", SESSION, "", "Authorization", basic("visitor", PASSWORD)));
@@ -437,7 +437,7 @@ class AccountsTest extends SendApiCase {
   @Test
   void i12_failed_calls_displace_only_each_other_in_the_audit_log() throws Exception {
     add(account("noisy"), Role.OPERATE);
-    String login = "Bearer " + addKey("noisy").getSecret();
+    String login = "Bearer " + addKey("noisy", Role.OPERATE).getSecret();
     String probe = "{\"recipient\": \"probed@one.example\", \"timeoutMillis\": 30000}";
     assertThat(post("probe", probe, login)).isEqualTo(200);
     assertThat(post("webhooks/first-call/test", "{}", login)).isEqualTo(404);
@@ -453,7 +453,7 @@ class AccountsTest extends SendApiCase {
   @Test
   void i13_a_caller_cannot_choose_the_action_of_an_audit_entry() throws Exception {
     add(account("inventive"), Role.OPERATE);
-    String login = "Bearer " + addKey("inventive").getSecret();
+    String login = "Bearer " + addKey("inventive", Role.OPERATE).getSecret();
     for (String action : List.of("remove account", "x".repeat(100_000))) {
       String operation =
           "{\"operation\": \"%s\", \"run\": true, \"reason\": \"invented\"}".formatted(action);
@@ -469,7 +469,7 @@ class AccountsTest extends SendApiCase {
   @Test
   void the_audit_log_names_changes_without_secrets() throws Exception {
     add(account("watched"), Role.READ);
-    AddKeyResponse key = addKey("watched");
+    AddKeyResponse key = addKey("watched", Role.READ);
     String token = login("watched");
     var _ = cookie(request("POST", SESSION, token));
     remove("watched");

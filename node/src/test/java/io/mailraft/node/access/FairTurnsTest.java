@@ -81,11 +81,8 @@ receivers:
       node.setAccount(account(name).setTrustRouting(true));
     }
     node.setAccount(account("auditor").addRoles(Role.READ));
-    node.setAccount(
-        account("bank")
-            .setOwnZone("private")
-            .setReturnPathDomain("bounces.bank.example")
-            .setPriority("low"));
+    node.setAccount(account("bank").setOwnZone("private").setPriority("low"));
+
     sendMany("campaign", "slow.example", BACKLOG / 2);
     sendMany("campaign", "slow.example", BACKLOG / 2);
     Await.until(TIMEOUT, "the start of the campaign", () -> node.inbox().messages().size() > 5);
@@ -269,7 +266,7 @@ receivers:
     int index = awaitArrival("client@slow.example");
     assertThat(node.inbox().messages().get(index).mailFrom())
         .startsWith("bounce-")
-        .endsWith("@bounces.bank.example");
+        .endsWith("@bounces.example.com");
     for (String header : List.of("X-Sending-Zone", "X-Pool")) {
       String id =
           customers.send(

@@ -129,7 +129,8 @@ class HookLoginTest {
       assertThat(send(node, "otto", "free.example").text()).contains("the right to send");
 
       try (SmtpClientSession session = node.smtp().as("anna").connect()) {
-        node.setAccount(account("a", "other.example"));
+        node.setAccount(account("a").setWeight(2));
+        node.setOwners("a.example", "b");
         assertThat(session.command("MAIL FROM:<ceo@a.example>").code()).isEqualTo(421);
       }
       assertThat(send(node, "anna", "a.example").code()).as("a cached login").isEqualTo(550);

@@ -87,9 +87,10 @@ class SigningTest {
             node, "example.com", "shop.example", "free.example", "list.example", PROVIDER);
     node.setAccount(account("auditor").clearRoles().addRoles(Role.OPERATE));
     node.setAccount(account("corp", "example.com", "provider.example", "xn--bcher-kva.example"));
-    node.setAccount(account("shop", "shop.example", "*.shop.example"));
+    node.setAccount(account("shop", "shop.example"));
     node.setAccount(account("list", "list.example"));
     node.setAccount(account("plain"));
+    node.setOwners("free.example", "*");
     node.setAccount(account("gateway").setAnyDomain(true));
     Await.until(
         TIMEOUT,
@@ -272,7 +273,7 @@ class SigningTest {
     assertThat(dkim.signers(send("plain", "a@free.example", "From: a@free.example")))
         .containsExactly("free.example", PROVIDER);
     assertThat(send("plain", "boss@example.com", "Subject: no From").text())
-        .contains("5.7.1 The domain example.com is reserved for other accounts (MAIL FROM)");
+        .contains("5.7.1 The domain example.com is reserved for its owners (MAIL FROM)");
     for (String header :
         List.of(
             BOSS,
@@ -380,8 +381,7 @@ class SigningTest {
       String header = "From: boss@" + name + ".example";
       assertThat(dkim.signers(send("plain", "a@free.example", header))).as(header).isEmpty();
     }
-    assertThat(
-            dkim.signers(send("plain", "a@free.example", "From: Gro\u00df <a@ma\u00df.example>")))
+    assertThat(dkim.signers(send("plain", "a@free.example", "From: Gro\u00df <a@mass.example>")))
         .containsExactly(PROVIDER);
   }
 
@@ -401,13 +401,11 @@ class SigningTest {
   @Test
   void i12_a_new_reservation_names_the_accounts_that_lose_access() throws Exception {
     node.setAccount(account("branch", "branch.new.example"));
-    assertThat(node.setAccount(account("first", "new.example")).getLosingAccessList())
-        .contains("branch", "filed", "plain")
-        .doesNotContain("auditor", "corp", "first", "gateway", "trusted");
-    assertThat(
-            node.setAccount(account("second", "new.example", "a.shop.example"))
-                .getLosingAccessList())
-        .isEmpty();
+    assertThat(node.setAccount(account("first", "new.example")).getNotices(0))
+        .contains("filed", "plain")
+        .doesNotContain("auditor", "branch", "corp", "first", "gateway", "trusted");
+    assertThat(node.setAccount(account("second", "new.example")).getNotices(0))
+        .contains("now share new.example", "first, second");
   }
 
   @Test
@@ -462,19 +460,28 @@ class SigningTest {
   }
 
   @Test
-  void i12_the_key_of_a_reserved_domain_does_not_sign_subdomains_for_other_accounts()
-      throws Exception {
-    assertThat(dkim.signers(send("plain", "a@free.example", "From: a@news.example.com")))
-        .containsExactly(PROVIDER);
-    assertThat(
-            dkim.signers(
-                send("plain", "a@free.example", "From: a@news.example.com\r\nX-Key: example.com")))
-        .containsExactly(PROVIDER);
-    Reply aligned = send("plain", "a@free.example", "From: a@news.provider.example");
-    assertThat(dkim.signers(aligned)).isEmpty();
-    node.awaitTimeline(id(aligned), "and provider.example is reserved for other accounts");
+  void i12_a_domain_covers_its_subdomains() throws Exception {
+    assertThat(send("plain", "a@free.example", "From: a@news.example.com").text())
+        .contains("is reserved");
     assertThat(dkim.signers(send("shop", "a@shop.example", "From: a@news.shop.example")))
         .containsExactly("shop.example", PROVIDER);
+  }
+
+  @Test
+  void i12_a_list_gets_only_the_signature_and_envelope_of_its_own_domain() throws Exception {
+    node.setAccount(account("mailman", "list.example").setForeignFrom(true));
+    for (String header :
+        List.of(
+            "From: " + STRANGER, BOSS + "\r\nX-Key: example.com", "From: ceo@provider.example")) {
+      Reply post =
+          node.smtp().as("mailman").send("dev-bounces@list.example", "a@returned.example", header);
+      assertThat(dkim.signers(post)).as(header).containsExactly("list.example");
+      assertThat(node.inbox().awaitWith(id(post)).mailFrom()).contains("dev-bounces");
+    }
+    for (String sender : List.of("", STRANGER, "boss@example.com")) {
+      assertThat(send("mailman", sender, BOSS).code()).as(sender).isEqualTo(550);
+    }
+    assertThat(send("list", "dev-bounces@list.example", BOSS).code()).isEqualTo(550);
   }
 
   @Test
@@ -484,12 +491,12 @@ class SigningTest {
         .containsExactly(PROVIDER);
     Reply aligned = send("shop", "a@shop.example", header + "ceo@provider.example");
     assertThat(dkim.signers(aligned)).isEmpty();
-    node.awaitTimeline(id(aligned), "cannot use the sender domain that a rule or hook has set");
+    node.awaitTimeline(id(aligned), "the sender does not own provider.example");
     assertThat(
             dkim.signers(
                 send("shop", "a@shop.example", header + "boss@example.com\r\nX-Key: example.com")))
-        .as("a hook that selects the key")
-        .containsExactly("example.com", PROVIDER);
+        .as("a hook that selects the key of another account")
+        .containsExactly(PROVIDER);
     assertThat(dkim.signers(send("", "a@shop.example", header + "boss@example.com")))
         .containsExactly("example.com", PROVIDER);
   }
@@ -500,8 +507,9 @@ class SigningTest {
     assertThat(dkim.signers(send("", "boss@example.com", BOSS)))
         .containsExactly("example.com", PROVIDER);
     assertThat(node.smtp("strict").send("a@free.example", TO, BOSS).text()).contains("is reserved");
-    assertThat(dkim.signers(node.smtp("strict").send("a@free.example", TO, "From: a@free.example")))
-        .containsExactly("free.example", PROVIDER);
+    assertThat(
+            dkim.signers(node.smtp("strict").send("a@other.example", TO, "From: a@other.example")))
+        .containsExactly(PROVIDER);
   }
 
   @Test
@@ -550,10 +558,6 @@ class SigningTest {
       british.setAccount(account("corp", "corp.co.example"));
       british.setAccount(account("plain"));
       assertThat(notificationSigners(british, britishDkim, "plain", "a@co.example", " RET=FULL"))
-          .isEmpty();
-      assertThat(
-              notificationSigners(
-                  british, britishDkim, "plain", "a@b.mx.corp.co.example", " RET=FULL"))
           .isEmpty();
       for (String login : List.of("corp", "")) {
         assertThat(

@@ -140,7 +140,7 @@ class ResendApiTest extends SendApiCase {
             "resend.emails.get('0000000000000000ff')",
             email.formatted(", attachments: [{ path: 'https://example.com/a.pdf' }]"),
             email.formatted(", scheduledAt: 'in 1 min'"),
-            "resend.domains.list()",
+            "resend.apiKeys.list()",
             "resend.emails.send({ from: 'a@example.com', to: 'b@example.net', text: '1' },"
                 + " { idempotencyKey: 'k' })",
             "resend.emails.send({ from: 'a@example.com', to: 'b@example.net', text: '2' },"

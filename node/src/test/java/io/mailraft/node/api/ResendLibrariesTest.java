@@ -275,7 +275,7 @@ final class ResendLibrariesTest {
       call(200, "POST", path, email);
     }
     for (String path :
-        List.of("/resendemails", "/api/emails", "/v1/emails", "/domains", "/emails/a/b")) {
+        List.of("/resendemails", "/api/emails", "/v1/emails", "/contacts", "/emails/a/b")) {
       call(404, "POST", path, email);
     }
   }

@@ -318,10 +318,15 @@ class IncomingReportsTest {
     var _ =
         accounts.setAccount(
             SetAccountRequest.newBuilder()
-                .setAccount(AccountInfo.newBuilder().setName(name).addRoles(Role.SEND))
+                .setAccount(AccountInfo.newBuilder().setName(name).addRoles(Role.MANAGE))
                 .build());
     return accounts
-        .addKey(AddKeyRequest.newBuilder().setAccount(name).setName("test").build())
+        .addKey(
+            AddKeyRequest.newBuilder()
+                .setAccount(name)
+                .setName("test")
+                .addRoles(Role.MANAGE)
+                .build())
         .getSecret();
   }
 

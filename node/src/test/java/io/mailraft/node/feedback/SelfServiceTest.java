@@ -110,14 +110,18 @@ class SelfServiceTest {
                         AccountInfo.newBuilder()
                             .setName(name)
                             .setAnyDomain(true)
-                            .addRoles(Role.SEND)
+                            .addRoles(Role.MANAGE)
                             .addAllRoles(List.of(roles)))
                     .build(),
                 TIMEOUT);
     return node.admin()
         .call(
             AccountsGrpc.getAddKeyMethod(),
-            AddKeyRequest.newBuilder().setAccount(name).build(),
+            AddKeyRequest.newBuilder()
+                .setAccount(name)
+                .addRoles(Role.MANAGE)
+                .addAllRoles(List.of(roles))
+                .build(),
             TIMEOUT)
         .getSecret();
   }
@@ -355,7 +359,12 @@ class SelfServiceTest {
     String urgent = call(full, 201, "POST", "/v1/keys", "{'priority': 'high'}").get("id").asText();
     var _ = call(full, 200, "DELETE", "/v1/keys/" + urgent, "");
     JsonNode created =
-        call(full, 201, "POST", "/v1/keys", "{'priority': 'low', 'until': '" + until + "'}");
+        call(
+            full,
+            201,
+            "POST",
+            "/v1/keys",
+            "{'roles': ['manage'], 'priority': 'low', 'until': '" + until + "'}");
     String weak = created.get("secret").asText();
     for (String stronger :
         List.of("{'roles': ['send', 'read']}", "{'until': '" + until.plusSeconds(1) + "'}")) {

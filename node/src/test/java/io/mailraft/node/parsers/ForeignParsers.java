@@ -63,7 +63,7 @@ import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.auth.CredentialParsers;
-import io.mailraft.security.dkim.DkimParsers;
+import io.mailraft.security.domain.DkimParsers;
 import io.mailraft.security.join.JoinParsers;
 import io.netty.handler.codec.DecoderException;
 import java.io.ByteArrayInputStream;

@@ -9,9 +9,13 @@ import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddDkimKeyRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.ChangeDomainRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.DkimKeysGrpc;
 import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.admin.DomainInfo;
+import io.mailraft.api.admin.DomainOwnerList;
+import io.mailraft.api.admin.DomainsGrpc;
 import io.mailraft.api.admin.GetDocumentRequest;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.RemoveAccountRequest;
@@ -76,6 +80,7 @@ public final class TestNode implements AutoCloseable {
   private final Path directory;
   private final InstantSource clock;
   private final Inbox inbox;
+  private final FakeDnsServer dns;
   private final LoadedConfig loaded;
   private final HttpCaller http;
   private final AdminClient admin;
@@ -175,7 +180,7 @@ public final class TestNode implements AutoCloseable {
     directory = Files.createDirectories(builder.directory);
     clock = builder.clock;
     inbox = resources.register(new Inbox(builder.script));
-    FakeDnsServer dns = FakeDnsServer.start();
+    dns = FakeDnsServer.start();
     resources.register(dns::close);
     Path file =
         Files.writeString(
@@ -260,6 +265,10 @@ public final class TestNode implements AutoCloseable {
     return inbox;
   }
 
+  public FakeDnsServer dns() {
+    return dns;
+  }
+
   public AdminClient admin() {
     return admin;
   }
@@ -297,11 +306,11 @@ public final class TestNode implements AutoCloseable {
     var _ = admin.call(SecretsGrpc.getSetSecretMethod(), request, TIMEOUT);
   }
 
-  /** Returns the settings of an account that can send. */
+  /** Returns the settings of an account that can send, and manage its own mail. */
   public static AccountInfo.Builder account(String name, String... domains) {
     return AccountInfo.newBuilder()
         .setName(name)
-        .addRoles(Role.SEND)
+        .addRoles(Role.MANAGE)
         .addAllDomains(List.of(domains));
   }
 
@@ -318,6 +327,22 @@ public final class TestNode implements AutoCloseable {
     RemoveAccountRequest request = RemoveAccountRequest.newBuilder().setName(name).build();
     var _ = admin.call(AccountsGrpc.getRemoveAccountMethod(), request, TIMEOUT);
     accounts.remove(name);
+  }
+
+  /** Adds a domain with a generated key. */
+  public DomainInfo addDomain(String name, String... owners) throws AdminException {
+    return admin.call(DomainsGrpc.getAddDomainMethod(), owners(name, owners), TIMEOUT);
+  }
+
+  public DomainInfo setOwners(String name, String... owners) throws AdminException {
+    return admin.call(DomainsGrpc.getSetDomainMethod(), owners(name, owners), TIMEOUT);
+  }
+
+  private static ChangeDomainRequest owners(String name, String... owners) {
+    return ChangeDomainRequest.newBuilder()
+        .setName(name)
+        .setOwners(DomainOwnerList.newBuilder().addAllAccounts(List.of(owners)))
+        .build();
   }
 
   /** Imports a DKIM key, and returns the text of its DNS record. */

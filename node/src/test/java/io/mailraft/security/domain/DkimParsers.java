@@ -1,4 +1,4 @@
-package io.mailraft.security.dkim;
+package io.mailraft.security.domain;
 
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 

@@ -17,7 +17,9 @@ import io.mailraft.api.admin.ListAccountsResponse;
 import io.mailraft.api.admin.ListSessionsRequest;
 import io.mailraft.api.admin.ListSessionsResponse;
 import io.mailraft.api.admin.RemoveAccountRequest;
+import io.mailraft.api.admin.RemoveAccountResponse;
 import io.mailraft.api.admin.RemoveKeyRequest;
+import io.mailraft.api.admin.RemoveKeyResponse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.client.AdminException;
@@ -77,13 +79,25 @@ public final class AccountCommand extends AdminCommand {
               names = "--generate",
               description =
                   "Create an API key instead of a password, and print it once, as SMTP and HTTP"
-                      + " clients send it, with commands to try it.")
+                      + " clients send it, with commands to try it. The key can only send, unless --role is given.")
           boolean generate,
+      @Option(
+              names = "--domain",
+              paramLabel = "DOMAIN",
+              split = ",",
+              description =
+                  "Make the account an owner of this domain and its subdomains. It can then send only from its own domains. Repeatable.")
+          @Nullable List<String> domains,
       @Mixin ReasonOption reason)
       throws AdminException {
     SetAccountRequest request =
         SetAccountRequest.newBuilder()
-            .setAccount(account.apply(AccountInfo.newBuilder().setName(name).build()))
+            .setAccount(
+                account.apply(
+                    AccountInfo.newBuilder()
+                        .setName(name)
+                        .addAllDomains(AccountOptions.withoutEmpty(domains))
+                        .build()))
             .setPassword(generate ? "" : password())
             .setCreate(true)
             .setReason(reason.text())
@@ -93,26 +107,19 @@ public final class AccountCommand extends AdminCommand {
       AddKeyResponse key =
           rpc(
               AccountsGrpc.getAddKeyMethod(),
-              AddKeyRequest.newBuilder().setAccount(name).setName("first key").build());
+              AddKeyRequest.newBuilder()
+                  .setAccount(name)
+                  .setName("first key")
+                  .addAllRoles(account.givenRoles())
+                  .build());
       output(key, out -> out.println(key.getUsage().stripTrailing()));
     } else {
       output(added, _ -> {});
     }
     err().println(ConsoleText.printable("added " + name));
-    explainLostAccess(added);
+    notices(added.getNoticesList());
     explainFirst();
     return 0;
-  }
-
-  private void explainLostAccess(AccountInfo account) {
-    if (account.getLosingAccessCount() > 0) {
-      err()
-          .println(
-              ConsoleText.printable(
-                  "These accounts lose access to the new domains of %s, or to their DKIM keys: %s. To keep it, they need --domain or --any-domain."
-                      .formatted(
-                          account.getName(), String.join(", ", account.getLosingAccessList()))));
-    }
   }
 
   private void explainFirst() throws AdminException {
@@ -178,14 +185,11 @@ public final class AccountCommand extends AdminCommand {
             GetAccountRequest.newBuilder().setName(name).build());
     SetAccountRequest request =
         SetAccountRequest.newBuilder()
-            .setAccount(account.apply(before))
+            .setAccount(account.apply(before.toBuilder().clearDomains().build()))
             .setPassword(newPassword ? password() : "")
             .setReason(reason.text())
             .build();
-    AccountInfo changed = rpc(AccountsGrpc.getSetAccountMethod(), request);
-    int status = print(changed);
-    explainLostAccess(changed);
-    return status;
+    return print(rpc(AccountsGrpc.getSetAccountMethod(), request));
   }
 
   @Command(name = "show", description = "Shows an account with its API keys.")
@@ -209,7 +213,8 @@ public final class AccountCommand extends AdminCommand {
           table.row("sender domains", domains(account));
           table.row("zones", list(account.getZonesList()));
           table.row("own zone", text(account.getOwnZone(), "none"));
-          table.row("return path domain", text(account.getReturnPathDomain(), "default"));
+          table.row("foreign From", account.getForeignFrom() ? "yes" : "no");
+          table.row("quota", text(String.join(", ", account.getQuotaList()), "default"));
           table.row("weight", Math.max(1, account.getWeight()));
           table.row("priority", text(account.getPriority(), Priority.NORMAL.text()));
           table.row("keep complaints", account.getKeepComplaints() ? "yes" : "no");
@@ -222,18 +227,36 @@ public final class AccountCommand extends AdminCommand {
             out.println();
             ConsoleText.Table keys =
                 new ConsoleText.Table(
-                    "KEY", "NAME", "ROLES", "PRIORITY", "CREATED", "EXPIRES", "LAST LOGIN");
+                    "KEY",
+                    "NAME",
+                    "ROLES",
+                    "DOMAINS",
+                    "NETWORKS",
+                    "PRIORITY",
+                    "CREATED",
+                    "EXPIRES",
+                    "LAST LOGIN");
             for (KeyInfo key : account.getKeysList()) {
               keys.row(
                   key.getId(),
                   key.getName(),
-                  key.getRolesCount() == 0 ? "all" : roles(key.getRolesList()),
+                  roles(key.getRolesList()),
+                  list(key.getDomainsList()),
+                  list(key.getNetworksList()),
                   text(key.getPriority(), "default"),
                   time(key.getCreatedMillis(), ""),
                   time(key.getUntilMillis(), "never"),
                   time(key.getLastUsedMillis(), "none"));
             }
             keys.print(out);
+            account.getKeysList().stream()
+                .filter(key -> key.getHasCreatedCount() > 0)
+                .forEach(
+                    key ->
+                        out.println(
+                            key.getId()
+                                + " has created: "
+                                + String.join(", ", key.getHasCreatedList())));
           }
         });
     return 0;
@@ -248,9 +271,9 @@ public final class AccountCommand extends AdminCommand {
   private static String domains(AccountInfo account) {
     String own = String.join(", ", account.getDomainsList());
     if (account.getAnyDomain()) {
-      return own.isEmpty() ? "any" : "any; reserves " + own;
+      return own.isEmpty() ? "any" : "any; owns " + own;
     }
-    return own.isEmpty() ? "all unreserved" : own;
+    return text(own, account.getOwnDomainsOnly() ? "none" : "all without an owner");
   }
 
   private static String text(String value, String none) {
@@ -316,7 +339,8 @@ public final class AccountCommand extends AdminCommand {
 
   @Command(
       name = "remove",
-      description = "Removes an account with its API keys, and ends its sessions. Its mail stays.")
+      description =
+          "Removes an account with its API keys, and ends its sessions. Its domains are closed, and its open mail is held.")
   int remove(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -324,8 +348,9 @@ public final class AccountCommand extends AdminCommand {
       throws AdminException {
     RemoveAccountRequest request =
         RemoveAccountRequest.newBuilder().setName(name).setReason(reason.text()).build();
-    var _ = rpc(AccountsGrpc.getRemoveAccountMethod(), request);
+    RemoveAccountResponse removed = rpc(AccountsGrpc.getRemoveAccountMethod(), request);
     err().println(ConsoleText.printable("removed " + name));
+    notices(removed.getNoticesList());
     return 0;
   }
 
@@ -472,8 +497,21 @@ public final class AccountCommand extends AdminCommand {
                 names = "--role",
                 paramLabel = "ROLE",
                 split = ",",
-                description = "Roles of the key (default: those of the account).")
+                description =
+                    "Roles of the key (default: send). With manage, it also reads the mail of the account, and changes its keys, domains and webhooks.")
             @Nullable List<AccountRole> roles,
+        @Option(
+                names = "--domain",
+                paramLabel = "DOMAIN",
+                split = ",",
+                description = "The only sender domains of the key, with their subdomains.")
+            @Nullable List<String> domains,
+        @Option(
+                names = "--network",
+                paramLabel = "NETWORK",
+                split = ",",
+                description = "The only client networks of the key, like 192.0.2.0/24.")
+            @Nullable List<String> networks,
         @Option(
                 names = "--expire",
                 paramLabel = "TIME",
@@ -491,6 +529,8 @@ public final class AccountCommand extends AdminCommand {
           AddKeyRequest.newBuilder()
               .setAccount(account)
               .setName(name.orElse(""))
+              .addAllDomains(AccountOptions.withoutEmpty(domains))
+              .addAllNetworks(AccountOptions.withoutEmpty(networks))
               .addAllRoles(
                   Objects.requireNonNullElse(roles, List.<AccountRole>of()).stream()
                       .map(AccountRole::toProto)
@@ -503,22 +543,35 @@ public final class AccountCommand extends AdminCommand {
       return 0;
     }
 
-    @Command(name = "remove", description = "Removes an API key, and ends its sessions.")
+    @Command(
+        name = "remove",
+        description =
+            "Removes an API key, and the keys, webhooks and domains that it has created. \"mailraft account show\" lists them.")
     int remove(
         @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
             String account,
         @Parameters(index = "1", paramLabel = "KEY", description = "Id of the key, like mr_...")
             String id,
+        @Option(
+                names = "--keep-created",
+                description = "Keep what the key has created, because the key has not leaked.")
+            boolean keepCreated,
         @Mixin ReasonOption reason)
         throws AdminException {
       RemoveKeyRequest request =
           RemoveKeyRequest.newBuilder()
               .setAccount(account)
               .setId(id)
+              .setKeepCreated(keepCreated)
               .setReason(reason.text())
               .build();
-      var _ = rpc(AccountsGrpc.getRemoveKeyMethod(), request);
+      RemoveKeyResponse removed = rpc(AccountsGrpc.getRemoveKeyMethod(), request);
       err().println(ConsoleText.printable("removed " + id));
+      notices(
+          removed.getCreatedList().stream()
+              .map(created -> (keepCreated ? "kept " : "removed ") + created)
+              .toList());
+      notices(List.of("Its open mail stays. To see it: mailraft message list --api-key " + id));
       return 0;
     }
   }

@@ -22,6 +22,7 @@ final class AccountOptions {
   /** Role in lower case, as in the API of accounts. */
   enum AccountRole {
     SEND,
+    MANAGE,
     READ,
     OPERATE,
     ADMIN;
@@ -43,8 +44,7 @@ final class AccountOptions {
       paramLabel = "ROLE",
       split = ",",
       description =
-          "send: own messages (default); read: also all messages of others, and the state of the"
-              + " cluster; operate: also changes them; admin: everything. Repeatable.")
+          "send: only submits; manage: also all that belongs to the account (default); read: the messages of all accounts, and the state of the cluster; operate: also changes them; admin: everything. Repeatable.")
   private @Nullable List<AccountRole> roles;
 
   @Option(
@@ -54,19 +54,18 @@ final class AccountOptions {
   private Optional<Boolean> trustRouting = Optional.empty();
 
   @Option(
-      names = "--domain",
-      paramLabel = "DOMAIN",
+      names = "--quota",
+      paramLabel = "LIMIT",
       split = ",",
       description =
-          "Sender domain that the account can use: example.com, or *.example.com for its"
-              + " subdomains. The domain is then reserved for the accounts that have it. Repeatable; '' for all that are not reserved (default).")
-  private @Nullable List<String> domains;
+          "Limit like recipients=1000/hour, messages=100/minute or bytes=2GiB/day, or unlimited. Other units keep the limits of the cluster document. Repeatable; '' for none (default).")
+  private @Nullable List<String> quota;
 
   @Option(
       names = "--any-domain",
       negatable = true,
       description =
-          "The account can use all sender domains, also those of other accounts. A later --domain without this option ends that.")
+          "The account can use all sender domains, also those of other accounts. It gets their signatures.")
   private Optional<Boolean> anyDomain = Optional.empty();
 
   @Option(
@@ -84,11 +83,11 @@ final class AccountOptions {
   private Optional<String> ownZone = Optional.empty();
 
   @Option(
-      names = "--return-path-domain",
-      paramLabel = "DOMAIN",
+      names = "--foreign-from",
+      negatable = true,
       description =
-          "Domain of its signed return paths; the MX record must lead to the report listener. '' for reports.domain (default).")
-  private Optional<String> returnPathDomain = Optional.empty();
+          "For mailing lists and forwarders: From can have any address if the envelope sender has an own domain. Only that domain signs the mail.")
+  private Optional<Boolean> foreignFrom = Optional.empty();
 
   @Option(
       names = "--weight",
@@ -125,18 +124,22 @@ final class AccountOptions {
       description = "Time after which the account expires, like 90d, or never (default).")
   private Optional<Expiry> expiry = Optional.empty();
 
+  /** Returns the roles that the command line names. */
+  List<Role> givenRoles() {
+    return roles == null ? List.of() : roles.stream().map(AccountRole::toProto).toList();
+  }
+
   /** Returns an account with the given options. */
   AccountInfo apply(AccountInfo before) {
     AccountInfo.Builder account = before.toBuilder();
     if (roles != null || account.getRolesCount() == 0) {
       account.clearRoles();
-      Objects.requireNonNullElse(roles, List.of(AccountRole.SEND))
+      Objects.requireNonNullElse(roles, List.of(AccountRole.MANAGE))
           .forEach(role -> account.addRoles(role.toProto()));
     }
     trustRouting.ifPresent(account::setTrustRouting);
-    if (domains != null) {
-      account.clearDomains().addAllDomains(withoutEmpty(domains));
-      account.setAnyDomain(account.getAnyDomain() && account.getDomainsCount() == 0);
+    if (quota != null) {
+      account.clearQuota().addAllQuota(withoutEmpty(quota));
     }
     anyDomain.ifPresent(account::setAnyDomain);
     if (zones != null) {
@@ -146,7 +149,7 @@ final class AccountOptions {
       account.clearNetworks().addAllNetworks(withoutEmpty(networks));
     }
     ownZone.ifPresent(account::setOwnZone);
-    returnPathDomain.ifPresent(account::setReturnPathDomain);
+    foreignFrom.ifPresent(account::setForeignFrom);
     weight.ifPresent(account::setWeight);
     priority.map(Priority::text).ifPresent(account::setPriority);
     keepComplaints.ifPresent(account::setKeepComplaints);
@@ -154,8 +157,10 @@ final class AccountOptions {
     return account.build();
   }
 
-  private static List<String> withoutEmpty(List<String> given) {
-    return given.stream().filter(text -> !text.isEmpty()).toList();
+  static List<String> withoutEmpty(@Nullable List<String> given) {
+    return Objects.requireNonNullElse(given, List.<String>of()).stream()
+        .filter(text -> !text.isEmpty())
+        .toList();
   }
 
   /** Parser of a weight. It refuses 0, which the admin API treats as not set. */

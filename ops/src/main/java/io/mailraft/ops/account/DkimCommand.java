@@ -3,17 +3,14 @@ package io.mailraft.ops.account;
 import io.mailraft.api.admin.AddDkimKeyRequest;
 import io.mailraft.api.admin.DkimKeyInfo;
 import io.mailraft.api.admin.DkimKeysGrpc;
-import io.mailraft.api.admin.ListDkimKeysRequest;
-import io.mailraft.api.admin.ListDkimKeysResponse;
 import io.mailraft.api.admin.RemoveDkimKeyRequest;
 import io.mailraft.api.admin.RotateDkimKeysRequest;
+import io.mailraft.api.admin.RotateDkimKeysResponse;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
-import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "dkim",
     description = {
-      "Manages the DKIM keys that sign mail. Private keys are stored encrypted and never shown.",
+      "Changes the DKIM keys of a domain. \"mailraft domain add\" creates the first one, and \"mailraft domain show\" lists them. Private keys are stored encrypted and never shown.",
       "Exit status: 0; 1 if the key is unknown, if the selector is in use, or if the nodes have"
           + " different secrets keys; 2 if the input is invalid; 3 if the node cannot be reached."
     },
@@ -130,70 +127,9 @@ public final class DkimCommand extends AdminCommand {
   int rotate(@Mixin Domain domain) throws AdminException {
     RotateDkimKeysRequest request =
         RotateDkimKeysRequest.newBuilder().setDomain(domain.name).build();
-    return print(rpc(DkimKeysGrpc.getRotateDkimKeysMethod(), request), this::printNew);
-  }
-
-  @Command(
-      name = "list",
-      description = "Lists keys with their state and the result of the last check of their record.")
-  int list(
-      @Parameters(
-              index = "0",
-              arity = "0..1",
-              paramLabel = "DOMAIN",
-              defaultValue = "",
-              description = "Domain (default: all domains).")
-          String domain)
-      throws AdminException {
-    return print(all(domain), this::printTable);
-  }
-
-  private ListDkimKeysResponse all(String domain) throws AdminException {
-    ListDkimKeysResponse.Builder all = ListDkimKeysResponse.newBuilder();
-    String after = "";
-    do {
-      ListDkimKeysResponse page =
-          rpc(
-              DkimKeysGrpc.getListDkimKeysMethod(),
-              ListDkimKeysRequest.newBuilder().setDomain(domain).setAfter(after).build());
-      all.addAllKeys(page.getKeysList());
-      after = page.getNext();
-    } while (!after.isEmpty());
-    return all.build();
-  }
-
-  private void printTable(List<DkimKeyInfo> keys) {
-    PrintWriter out = out();
-    if (keys.isEmpty()) {
-      out.println("There are no DKIM keys. Mail leaves unsigned.");
-      return;
-    }
-    ConsoleText.Table table =
-        new ConsoleText.Table("DOMAIN", "SELECTOR", "ALGORITHM", "STATE", "RECORD", "CREATED");
-    for (DkimKeyInfo key : keys) {
-      table.row(
-          key.getDomain(),
-          key.getSelector(),
-          key.getAlgorithm(),
-          key.getState(),
-          key.getRecord().isEmpty() ? "not checked yet" : key.getRecord(),
-          ConsoleText.time(key.getCreatedMillis()));
-    }
-    table.print(out);
-  }
-
-  @Command(
-      name = "dns",
-      description = "Prints the DNS records of a domain's keys in the format of zone files.")
-  int dns(@Mixin Domain domain) throws AdminException {
-    return print(
-        all(domain.name),
-        keys -> {
-          if (keys.isEmpty()) {
-            out().println("; " + ConsoleText.printable(domain.name) + " has no DKIM keys");
-          }
-          printRecords(keys);
-        });
+    RotateDkimKeysResponse rotated = rpc(DkimKeysGrpc.getRotateDkimKeysMethod(), request);
+    output(rotated, _ -> printNew(rotated.getKeysList()));
+    return 0;
   }
 
   @Command(
@@ -218,11 +154,8 @@ public final class DkimCommand extends AdminCommand {
   }
 
   private int print(DkimKeyInfo key, Consumer<List<DkimKeyInfo>> text) {
-    return print(ListDkimKeysResponse.newBuilder().addKeys(key).build(), text);
-  }
-
-  private int print(ListDkimKeysResponse response, Consumer<List<DkimKeyInfo>> text) {
-    output(response, _ -> text.accept(response.getKeysList()));
+    output(key, _ -> text.accept(List.of(key)));
+    notices(key.getNoticesList());
     return 0;
   }
 

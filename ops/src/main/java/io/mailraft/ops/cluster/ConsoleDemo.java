@@ -315,7 +315,7 @@ public final class ConsoleDemo implements AutoCloseable {
     AccountInfo.Builder account =
         AccountInfo.newBuilder()
             .setName(customer.account())
-            .addRoles(Role.SEND)
+            .addRoles(Role.MANAGE)
             .addDomains(customer.domain())
             .setOwnZone(customer.zone());
     String id =

@@ -7,6 +7,7 @@ import io.mailraft.api.client.AdminException;
 import java.io.PrintWriter;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import picocli.CommandLine;
@@ -86,5 +87,11 @@ public abstract class AdminCommand extends BaseCommand {
     } else {
       text.accept(out());
     }
+  }
+
+  /** Prints what a change has caused to standard error. */
+  public final void notices(List<String> notices) {
+    out().flush();
+    notices.forEach(notice -> err().println(ConsoleText.printable(notice)));
   }
 }

@@ -27,8 +27,17 @@ final class SelectionOptions {
       description = "Source of the last attempt: a local address, or a node that a pool names.")
   private List<String> sources = List.of();
 
-  @Option(names = "--account", paramLabel = "NAME", description = "Account that sent the message.")
+  @Option(
+      names = "--account",
+      paramLabel = "NAME",
+      description = "Account that sent the message: its name or id.")
   private List<String> accounts = List.of();
+
+  @Option(
+      names = "--api-key",
+      paramLabel = "ID",
+      description = "API key that sent the message, like mr_7kq2m4xw9d.")
+  private List<String> apiKeys = List.of();
 
   @Option(
       names = "--sender",
@@ -87,6 +96,7 @@ final class SelectionOptions {
         .addAllSites(sites)
         .addAllSources(sources)
         .addAllAccounts(accounts)
+        .addAllApiKeys(apiKeys)
         .addAllSenders(senders)
         .addAllRecipients(recipients)
         .addAllTags(tags)

@@ -26,7 +26,11 @@ final class ZoneMtaPlugins {
         continue;
       }
       switch (name) {
-        case HTTP_AUTH -> hook(path, "http-auth", "auth");
+        case HTTP_AUTH -> {
+          hook(path, "http-auth", "auth");
+          result.task(
+              "Let the users who log in send from each domain that has a DKIM key: mailraft domain set DOMAIN --account '*'");
+        }
         case "core/http-config" -> hook(path, "http-config", "sender");
         case "core/http-bounce" -> webhook(path);
         case "core/email-bounce" -> notifications(path);

@@ -3,7 +3,7 @@ package io.mailraft.policy.hook;
 import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.node.LogConfig;
-import io.mailraft.mail.header.SendingZoneHeader;
+import io.mailraft.mail.header.RoutedHeaders;
 import io.mailraft.plugin.Decision;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.router.RoutingHeaders;
@@ -172,8 +172,7 @@ public record HookDecision(
   public RoutingInput submission(
       RoutingHeaders headers, String from, InetAddress origin, boolean trustRouting) {
     return zone.isPresent()
-        ? new RoutingInput(
-            new SendingZoneHeader(headers, zone.get()), from, Optional.of(origin), true)
+        ? new RoutingInput(new RoutedHeaders(headers, zone, false), from, Optional.of(origin), true)
         : new RoutingInput(headers, from, Optional.of(origin), trustRouting);
   }
 

@@ -3,7 +3,6 @@ package io.mailraft.policy.scan;
 import io.mailraft.config.hook.CheckResult;
 import io.mailraft.config.hook.CheckResult.Kind;
 import io.mailraft.config.hook.ContentCheck;
-import io.mailraft.config.quota.Quotas;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.ContentHook;
@@ -57,7 +56,7 @@ final class ContentCheckHook implements ContentHook, AutoCloseable {
   /** Returns whether a check is for the mail of a client. */
   static boolean concerns(ContentCheck check, Client client) {
     return matches(check.listeners(), client.listener())
-        && matches(check.accounts(), Quotas.account(client.account()));
+        && matches(check.accounts(), client.account());
   }
 
   private static boolean matches(List<String> selected, String value) {

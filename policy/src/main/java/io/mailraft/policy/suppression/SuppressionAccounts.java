@@ -60,7 +60,7 @@ public final class SuppressionAccounts {
   public Suppression shown(SuppressionEntry entry) {
     String id = entry.account();
     String name = AccountIds.name(id);
-    String unambiguous = id.equals(name) ? id + ":" : id;
+    String unambiguous = AccountIds.exact(id);
     return entry.toProto().toBuilder().setAccount(id(name).equals(id) ? name : unambiguous).build();
   }
 

@@ -76,6 +76,7 @@ public final class OutcomeJournal implements AutoCloseable {
   /** File size at which a failed rewrite is retried. */
   private long retrySize;
 
+  private boolean erasing;
   private boolean closed;
 
   /** Used only by the writer thread, like {@code failing}. */
@@ -142,9 +143,18 @@ public final class OutcomeJournal implements AutoCloseable {
     }
   }
 
+  /**
+   * Starts to remove confirmed outcomes from the file, because their replies can quote addresses
+   * (I17).
+   */
+  public synchronized void eraseConfirmed() {
+    erasing = size > openBytes;
+    notifyAll();
+  }
+
   private boolean rewriteDue() {
     long minBytes = open.isEmpty() ? REWRITE_BYTES / 8 : Math.max(REWRITE_BYTES, 2 * openBytes);
-    return size >= minBytes && size >= retrySize;
+    return (size >= minBytes || erasing) && size >= retrySize;
   }
 
   private void run() {
@@ -231,6 +241,7 @@ public final class OutcomeJournal implements AutoCloseable {
       if (!rewriteDue()) {
         return;
       }
+      erasing = false;
       // The waiting outcomes are written to the new file afterwards.
       kept = new ArrayList<>(open.size());
       long firstWaiting = waiting.isEmpty() ? Long.MAX_VALUE : waiting.getFirst();

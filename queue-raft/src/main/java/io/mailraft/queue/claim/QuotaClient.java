@@ -79,14 +79,14 @@ public final class QuotaClient implements AutoCloseable {
   }
 
   /** See {@link io.mailraft.queue.QueueAdmission#charge}. */
-  public QuotaReservation take(String account, Set<String> senderDomains, int recipients)
-      throws QueueException {
+  public QuotaReservation take(
+      String account, Set<String> senderDomains, int recipients, long bytes) throws QueueException {
     if (senderDomains.size() > SENDER_DOMAINS_MAX && !quotas.get().senderDomains().isEmpty()) {
       String text = "The From field has mailboxes of more than " + SENDER_DOMAINS_MAX + " domains";
       throw new QueueException(Reason.INVALID, text, text);
     }
     try {
-      return thread.reservation(account, senderDomains, recipients, timeout);
+      return thread.reservation(account, senderDomains, recipients, bytes, timeout);
     } catch (OverQuotaException e) {
       throw new QueueException(e);
     } catch (TimeoutException e) {
@@ -106,6 +106,7 @@ public final class QuotaClient implements AutoCloseable {
           thread.reservation(
               QuotaCounter.ofHighPriority(quotas.get(), account),
               recipients,
+              0,
               HIGH_PRIORITY_TIMEOUT);
       return Optional.empty();
     } catch (OverQuotaException _) {

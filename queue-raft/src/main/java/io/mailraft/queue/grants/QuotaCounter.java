@@ -89,9 +89,7 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
     Set<QuotaCounter> counters = new LinkedHashSet<>();
     String key = accountKey(account);
     if (!key.isEmpty()) {
-      quotas
-          .ofAccount(accountName(key))
-          .ifPresent(quota -> add(counters, Scope.ACCOUNT, key, quota));
+      quotas.ofAccount(key).ifPresent(quota -> add(counters, Scope.ACCOUNT, key, quota));
     }
     senderDomains.forEach(
         domain ->
@@ -108,18 +106,14 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
     if (user.indexOf(':') > 0) {
       return user;
     }
-    String name = Quotas.account(AccountIds.userName(user));
+    String name = AccountIds.userName(user);
     // The name that a client gives for its user must not be taken for an id.
     return name.contains(":") ? AccountIds.unverified(name) : name;
   }
 
-  private static String accountName(String key) {
-    return Quotas.account(AccountIds.userName(key));
-  }
-
   /** Returns the name of the account, or the domain or pattern, as the cluster document has it. */
   public String owner() {
-    return scope == Scope.ACCOUNT ? accountName(key) : key;
+    return scope == Scope.ACCOUNT ? AccountIds.userName(key) : key;
   }
 
   /**
@@ -133,6 +127,7 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   private static void add(Set<QuotaCounter> counters, Scope scope, String key, Quota quota) {
     add(counters, scope, key, quota, Quota.Unit.MESSAGES);
     add(counters, scope, key, quota, Quota.Unit.RECIPIENTS);
+    add(counters, scope, key, quota, Quota.Unit.KIBIBYTES);
   }
 
   private static void add(
@@ -148,12 +143,7 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   public static Set<QuotaCounter> ofHighPriority(Quotas quotas, String account) {
     Set<QuotaCounter> counters = new LinkedHashSet<>();
     String key = accountKey(account);
-    add(
-        counters,
-        Scope.ACCOUNT,
-        key,
-        quotas.highPriorityOf(accountName(key)),
-        Quota.Unit.HIGH_PRIORITY);
+    add(counters, Scope.ACCOUNT, key, quotas.highPriorityOf(key), Quota.Unit.HIGH_PRIORITY);
     return counters;
   }
 
@@ -163,8 +153,8 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
         switch (scope) {
           case ACCOUNT ->
               unit == Quota.Unit.HIGH_PRIORITY
-                  ? Optional.of(quotas.highPriorityOf(owner()))
-                  : quotas.ofAccount(owner());
+                  ? Optional.of(quotas.highPriorityOf(key))
+                  : quotas.ofAccount(key);
           case DOMAIN ->
               key.startsWith("*.")
                   ? Optional.ofNullable(quotas.senderDomains().get(key))

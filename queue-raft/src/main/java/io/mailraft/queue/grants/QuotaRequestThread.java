@@ -2,7 +2,6 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.GrantQuota;
-import io.mailraft.config.quota.Quota;
 import io.mailraft.config.quota.Quotas;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -56,21 +55,25 @@ public final class QuotaRequestThread implements AutoCloseable {
    * @throws ExecutionException if too many messages are already waiting
    */
   public QuotaReservation reservation(
-      String account, Set<String> senderDomains, int recipients, Duration timeout)
+      String account, Set<String> senderDomains, int recipients, long bytes, Duration timeout)
       throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {
-    Quotas current = quotas.get();
-    if (current.isEmpty()) {
-      return QuotaReservation.NONE;
-    }
-    return reservation(QuotaCounter.of(current, account, senderDomains), recipients, timeout);
+    return reservation(
+        QuotaCounter.of(quotas.get(), account, senderDomains), recipients, bytes, timeout);
   }
 
   /** Charges a message to some counters, with the same exceptions. */
-  public QuotaReservation reservation(Set<QuotaCounter> counters, int recipients, Duration timeout)
+  public QuotaReservation reservation(
+      Set<QuotaCounter> counters, int recipients, long bytes, Duration timeout)
       throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {
     Map<QuotaCounter, Long> needs = new LinkedHashMap<>();
     for (QuotaCounter counter : counters) {
-      needs.put(counter, counter.unit() == Quota.Unit.MESSAGES ? 1L : recipients);
+      needs.put(
+          counter,
+          switch (counter.unit()) {
+            case MESSAGES -> 1L;
+            case RECIPIENTS, HIGH_PRIORITY -> (long) recipients;
+            case KIBIBYTES -> Math.max(1, Math.ceilDiv(bytes, 1024));
+          });
     }
     if (needs.isEmpty()) {
       return QuotaReservation.NONE;

@@ -49,6 +49,15 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
         .toList();
   }
 
+  /** Returns the quotas of the account with an id, including unused ones. */
+  public static List<QuotaUsage> ofAccount(
+      QuotaTable table, Quotas quotas, String id, long millis) {
+    return Stream.of(QuotaCounter.of(quotas, id, Set.of()), QuotaCounter.ofHighPriority(quotas, id))
+        .flatMap(Set::stream)
+        .flatMap(counter -> usage(table, quotas, counter, millis).stream())
+        .toList();
+  }
+
   /**
    * Returns the quotas that are in use.
    *

@@ -10,22 +10,32 @@ import java.util.Optional;
  *
  * @param all whether all messages are selected
  * @param owner otherwise, their owner; empty for messages without one
+ * @param apiKey the only API key of their submissions, or an empty text for those without one.
+ *     Counts of messages ignore it
  */
-public record OwnerFilter(boolean all, Optional<String> owner) {
+public record OwnerFilter(boolean all, Optional<String> owner, Optional<String> apiKey) {
   /** All messages. */
-  public static final OwnerFilter ALL = new OwnerFilter(true, Optional.empty());
+  public static final OwnerFilter ALL = new OwnerFilter(true, Optional.empty(), Optional.empty());
 
   /** Messages that clients without an account submitted. */
-  public static final OwnerFilter WITHOUT_OWNER = new OwnerFilter(false, Optional.empty());
+  public static final OwnerFilter WITHOUT_OWNER =
+      new OwnerFilter(false, Optional.empty(), Optional.empty());
 
   /** Returns a filter for the messages of the account with an id. */
   public static OwnerFilter of(String account) {
-    return new OwnerFilter(false, Optional.of(account));
+    return new OwnerFilter(false, Optional.of(account), Optional.empty());
+  }
+
+  /** Returns a filter for the messages that an account has submitted with one API key. */
+  public static OwnerFilter of(String account, String apiKey) {
+    return new OwnerFilter(false, Optional.of(account), Optional.of(apiKey));
   }
 
   /** Returns whether a message is in the selection. */
   public boolean includes(Envelope envelope) {
-    return all || MessageOwner.of(envelope).equals(owner);
+    return all
+        || (MessageOwner.of(envelope).equals(owner)
+            && apiKey.map(envelope.getApiKey()::equals).orElse(true));
   }
 
   /** Returns whether an event without a message is in the selection. */

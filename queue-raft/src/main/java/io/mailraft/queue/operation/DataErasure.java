@@ -61,8 +61,12 @@ public final class DataErasure {
     this.first = new Round(soon(), 0, "");
   }
 
-  /** Performs the rounds that are due, one after the other. Called by one thread. */
-  public void eraseIfDue() throws InterruptedException {
+  /**
+   * Performs the rounds that are due, one after the other. Called by one thread.
+   *
+   * @param otherFiles erases what is outside the replicas; called in each round
+   */
+  public void eraseIfDue(Runnable otherFiles) throws InterruptedException {
     List<GroupReplica> replicas = host.opened();
     rounds.keySet().retainAll(replicas);
     for (GroupReplica replica : replicas) {
@@ -71,6 +75,7 @@ public final class DataErasure {
       // The second condition is true after the clock was set back.
       if (now >= round.dueMillis() || now < round.dueMillis() - 2 * periodMillis) {
         try {
+          otherFiles.run();
           replica.eraseDeleted(() -> commit(replica.name()));
           rounds.put(replica, new Round(now + periodMillis, 0, ""));
           LOG.info("deleted data erased group={} millis={}", replica.name(), clock.millis() - now);

@@ -8,6 +8,7 @@ import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.config.node.LogConfig;
+import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
@@ -24,6 +25,8 @@ import io.mailraft.queue.shard.PageBuilder;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.runtime.flow.Flow;
+import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.memory.HeapPermits;
 import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
@@ -240,6 +243,9 @@ public final class MessageOperations {
     rows(group, id, from, seq).stream()
         .filter(row -> ShardReader.isReschedulable(row.delivery()))
         .forEach(row -> change.addDeliveries(ref(id, row.id().seq())));
+    if (sendAt.isAfter(replicas.clock().instant())) {
+      endHighPriority(shard, rows(group, id, from, seq), reason);
+    }
     Set<Integer> done = new HashSet<>();
     if (change.getDeliveriesCount() > 0
         && decide(shard, Record.newBuilder().setReschedule(change).build())
@@ -259,6 +265,26 @@ public final class MessageOperations {
             .toList();
     results.forEach(changed -> log("reschedule", changed, reason));
     return results;
+  }
+
+  /** Otherwise an account could save up the quota of many days for one moment. */
+  private void endHighPriority(Shard shard, List<PageBuilder.Row> rows, String reason)
+      throws QueueException {
+    DeliveryOperation.Builder lowering =
+        new OperationRequest(
+                Operation.PRIORITIZE, reason, "", "", false, Optional.of(Priority.NORMAL))
+            .toRecord();
+    for (PageBuilder.Row row : rows) {
+      Flow flow = Flows.of(row.delivery());
+      if (ShardReader.isReschedulable(row.delivery())
+          && flow.priority() == Priority.HIGH
+          && !flow.sender().owner().isEmpty()) {
+        lowering.addDeliveries(ref(row.id().message(), row.id().seq()));
+      }
+    }
+    if (lowering.getDeliveriesCount() > 0) {
+      decide(shard, Record.newBuilder().setOperation(lowering).build());
+    }
   }
 
   /** Returns the result of a change by the state after it. */

@@ -2,6 +2,7 @@ package io.mailraft.queue.query;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.EventPage;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageEvent;
@@ -394,5 +395,10 @@ public final class MessageHistory {
 
   private RaftGroupHandle group(int shard) {
     return replicas.groups().get(shard + 1);
+  }
+
+  /** Returns the accounts of the cluster. */
+  public AccountDirectory accounts() {
+    return replicas.accounts();
   }
 }

@@ -33,6 +33,7 @@ import io.mailraft.queue.health.NodeFaults;
 import io.mailraft.queue.health.ReplicaDifferences;
 import io.mailraft.queue.health.SharedSettings;
 import io.mailraft.queue.health.TransferredWork;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.peer.PeerClient;
@@ -110,6 +111,9 @@ public final class NodeReplicas implements AutoCloseable {
   private final ControlStateMachine control;
   private final ShardFactory factory;
   private volatile ToIntFunction<String> weights = account -> 1;
+
+  private volatile AccountDirectory accounts = AccountDirectory.NONE;
+
   private final List<Shard> shards = new CopyOnWriteArrayList<>();
   private final List<RaftGroupHandle> groups = new CopyOnWriteArrayList<>();
   private final List<RaftGroupHandle> shardGroups = new CopyOnWriteArrayList<>();
@@ -278,7 +282,11 @@ public final class NodeReplicas implements AutoCloseable {
             control.quotas(),
             counter ->
                 counter.limit(
-                    document.get().map(ClusterDocumentSettings::quotas).orElse(Quotas.NONE)),
+                    document
+                        .get()
+                        .map(ClusterDocumentSettings::quotas)
+                        .orElse(Quotas.NONE)
+                        .withStored(accounts.quota())),
             this::live,
             new GroupClock(clock.forLogs(), () -> groups.getFirst().applied().stampMillis()),
             System::nanoTime,
@@ -999,5 +1007,15 @@ public final class NodeReplicas implements AutoCloseable {
   /** Returns the weight of the account with an id. */
   public int weight(String accountId) {
     return weights.applyAsInt(accountId);
+  }
+
+  /** Sets the accounts. Call before the start. */
+  public void useAccounts(AccountDirectory given) {
+    accounts = given;
+  }
+
+  /** Returns the accounts. */
+  public AccountDirectory accounts() {
+    return accounts;
   }
 }

@@ -49,6 +49,7 @@ public final class DeliverySelection {
   private final Set<String> sites;
   private final Set<String> sources;
   private final Set<String> accounts;
+  private final Set<String> apiKeys;
   private final Set<String> senders;
   private final Set<String> recipients;
   private final Set<String> tags;
@@ -65,6 +66,7 @@ public final class DeliverySelection {
     sites = checked("sites", selection.getSitesList(), DeliverySelection::site);
     sources = checked("sources", selection.getSourcesList(), PoolSource::idOf);
     accounts = Set.copyOf(values("accounts", selection.getAccountsList()));
+    apiKeys = Set.copyOf(values("apiKeys", selection.getApiKeysList()));
     senders =
         checked(
             "senders",
@@ -257,8 +259,12 @@ public final class DeliverySelection {
     return includes(messages, id)
         && accepted >= fromMillis
         && accepted <= toMillis
-        && includes(
-            accounts, MessageOwner.of(message.getEnvelope()).map(AccountIds::name).orElse(""))
+        && (includes(accounts, account(message).orElse(""))
+            || MessageOwner.of(message.getEnvelope())
+                .map(AccountIds::exact)
+                .filter(accounts::contains)
+                .isPresent())
+        && includes(apiKeys, message.getEnvelope().getApiKey())
         && (senders.isEmpty()
             || matchesMailbox(
                 senders,

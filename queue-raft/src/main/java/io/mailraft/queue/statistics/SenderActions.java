@@ -114,7 +114,7 @@ public final class SenderActions implements KeyValueTable.Listener {
   }
 
   /**
-   * Sets the test for ids of removed accounts whose name another account has. Actions find mail by
+   * Sets the test for ids of removed accounts whose name another account has. Suspensions refer to
    * the name, so they would hit the new account.
    */
   public void ignoreReplacedAccounts(Predicate<String> replaced) {
@@ -349,7 +349,7 @@ public final class SenderActions implements KeyValueTable.Listener {
     String name = AccountIds.name(action.getAccount());
     CreateOperationRequest.Builder operation =
         CreateOperationRequest.newBuilder()
-            .setSelection(Selection.newBuilder().addAccounts(name))
+            .setSelection(Selection.newBuilder().addAccounts(AccountIds.exact(action.getAccount())))
             .setAuthor(Suspensions.AUTOMATIC_AUTHOR)
             .setReason(action.getReason())
             .setRun(true);

@@ -6,7 +6,6 @@ import com.google.common.cache.LoadingCache;
 import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.config.feedback.SenderRule;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Counts.Counter;
@@ -103,7 +102,7 @@ final class SenderRates {
             (account, all) -> {
               Optional<StoredSenderAction> before = Optional.ofNullable(last.get(account));
               if (all.events() < rule.minimum()
-                  || rule.except().contains(AsciiCase.lower(AccountIds.name(account)))
+                  || rule.except().contains(AccountIds.name(account))
                   || before.filter(action -> action.getClosedMillis() == 0).isPresent()) {
                 return;
               }

@@ -7,6 +7,7 @@ import io.mailraft.api.admin.StatisticsStep;
 import io.mailraft.api.stored.StoredCountRow;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.EnumNames;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.replica.KeyValueStore;
@@ -45,6 +46,7 @@ public final class StatisticsQuery {
 
   private final CountStore store;
   private final ReadMeter meter;
+  private final AccountDirectory accounts;
   private final Optional<Property> by;
   private final Map<Property, Predicate<String>> filters = new EnumMap<>(Property.class);
   private final int limit;
@@ -69,11 +71,13 @@ public final class StatisticsQuery {
    */
   public StatisticsQuery(
       KeyValueStore entries,
+      AccountDirectory accounts,
       GetStatisticsRequest request,
       OwnerFilter owner,
       ReadMeter meter,
       Instant now) {
     this.meter = meter;
+    this.accounts = accounts;
     this.store = new CountStore(entries);
     this.by =
         Optional.of(request.getBy()).filter(name -> !name.isEmpty()).map(StatisticsQuery::property);
@@ -84,7 +88,10 @@ public final class StatisticsQuery {
     addFilter(Property.SOURCE, request.getSource());
     if (!request.getAccount().isEmpty()) {
       filters.put(
-          Property.ACCOUNT, id -> AsciiCase.equal(AccountIds.name(id), request.getAccount()));
+          Property.ACCOUNT,
+          id ->
+              AccountIds.exact(id).equals(request.getAccount())
+                  || accounts.label(id).equals(request.getAccount()));
     }
     if (!owner.all()) {
       filters.merge(Property.ACCOUNT, owner.owner().orElse("")::equals, Predicate::and);
@@ -239,9 +246,9 @@ public final class StatisticsQuery {
     return view.countsAcceptance() ? rest : rest.add(Counter.ACCEPTED, -rest.get(Counter.ACCEPTED));
   }
 
-  private static String name(View view, Property property, StoredCountRow row) {
+  private String name(View view, Property property, StoredCountRow row) {
     String value = view.value(row.getName(), property);
-    return property == Property.ACCOUNT ? AccountIds.name(value) : value;
+    return property == Property.ACCOUNT ? accounts.label(value) : value;
   }
 
   /** Visits the rows that match the filters. */

@@ -45,7 +45,7 @@ final class QuotaUsageTest {
       throws ConfigException {
     String yaml =
         "quotas: { accounts: { 'shop:42': { messages: 5/hour }, shop: { messages: 5/day } } }";
-    assertThat(counters(yaml, "Shop:42")).containsExactly("account::shop:42 messages/hour");
+    assertThat(counters(yaml, "shop:42")).containsExactly("account::shop:42 messages/hour");
   }
 
   @Test

@@ -74,7 +74,7 @@ class SuspensionsTest {
       assertThat(suspensions.suspend(DOMAIN, "ann", "asked", 0)).isTrue();
       assertThat(suspensions.suspend(DOMAIN, "bob", "again", 0)).isFalse();
       assertThat(suspensions.suspend(ACCOUNT, "ann", "complaints", 0)).isTrue();
-      assertThatThrownBy(() -> cluster.queue("n1").charge("shop", Set.of(), 1))
+      assertThatThrownBy(() -> cluster.queue("n1").charge("shop", Set.of(), 1, 1))
           .isInstanceOfSatisfying(
               QueueException.class,
               refused -> assertThat(refused.reason()).isEqualTo(Reason.SUSPENDED));

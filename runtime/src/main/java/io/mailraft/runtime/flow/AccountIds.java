@@ -44,4 +44,9 @@ public final class AccountIds {
     int colon = id.indexOf(':');
     return colon < 0 ? id : id.substring(0, colon);
   }
+
+  /** Returns an id in a form that no name has: an id without a colon gets one at its end. */
+  public static String exact(String id) {
+    return id.indexOf(':') < 0 ? id + ':' : id;
+  }
 }

@@ -49,17 +49,27 @@ public record Account(
 
   /** Creates an account that can send, and read and change only its own messages. */
   public Account(String name, boolean trustRouting) {
-    this(name, trustRouting, Set.of(AccessRight.SEND), AccountLimits.NONE, "");
+    this(name, trustRouting, AccessRight.MANAGE.withIncluded(), AccountLimits.NONE, "");
   }
 
   /** Returns the account of a login that a hook has accepted, with the limits that it returned. */
   public static Account ofHook(String name, AccountLimits limits) {
-    return new Account(name, false, Set.of(AccessRight.SEND), limits, "");
+    return new Account(name, false, AccessRight.MANAGE.withIncluded(), limits, "");
   }
 
   /** Returns whether the account has a right. */
   public boolean has(AccessRight right) {
     return rights.contains(right);
+  }
+
+  /** Returns whether the account has a right to the mail of other accounts. */
+  public boolean isOperator() {
+    return has(AccessRight.READ) || has(AccessRight.OPERATE);
+  }
+
+  /** Returns the id of the API key of the login; empty after another kind of login. */
+  public Optional<String> keyId() {
+    return ClusterAccount.keyId(credential);
   }
 
   /** Returns the account of an HTTP request; empty if the listener requires no authentication. */

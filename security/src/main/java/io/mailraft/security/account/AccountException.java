@@ -1,6 +1,9 @@
 package io.mailraft.security.account;
 
-/** Thrown if an account cannot be changed as requested. The message names the problem. */
+/**
+ * Thrown if an account, or its keys, webhooks or domains, cannot be changed as requested. The
+ * message names the problem.
+ */
 public final class AccountException extends Exception {
   private static final long serialVersionUID = 1L;
 

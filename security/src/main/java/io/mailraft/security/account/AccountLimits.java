@@ -1,6 +1,7 @@
 package io.mailraft.security.account;
 
 import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.DomainPattern;
 import java.net.InetAddress;
 import java.util.List;
@@ -9,35 +10,43 @@ import java.util.Set;
 /**
  * Limits on the use of an account. An empty list allows everything.
  *
- * @param domains domains that senders can have, in MAIL FROM and in the From field; an empty list
- *     allows those that are not reserved for other accounts
+ * @param granted sender domains that a hook has returned with the login; they replace those of the
+ *     account
  * @param anyDomain whether senders can have all domains, also those of other accounts
+ * @param keyDomains domains to which the API key is bound, with their subdomains
  * @param zones zones that messages can use
  * @param networks networks of the clients that can use the account
+ * @param keyNetworks networks to which the API key is bound in addition
  * @param untilMillis Unix time at which the account or its API key expires, in milliseconds; 0:
  *     never
  * @param policy settings for its mail
  */
 public record AccountLimits(
-    List<DomainPattern> domains,
+    List<DomainPattern> granted,
     boolean anyDomain,
+    List<String> keyDomains,
     Set<String> zones,
     List<Cidr> networks,
+    List<Cidr> keyNetworks,
     long untilMillis,
     SendingPolicy policy) {
   /** No limits of the account itself. Domains of other accounts stay reserved. */
   public static final AccountLimits NONE =
-      new AccountLimits(List.of(), false, Set.of(), List.of(), 0, SendingPolicy.DEFAULT);
+      new AccountLimits(
+          List.of(), false, List.of(), Set.of(), List.of(), List.of(), 0, SendingPolicy.DEFAULT);
 
   /** No limits, and the right to use the domains of other accounts. */
   public static final AccountLimits ANY_DOMAIN =
-      new AccountLimits(List.of(), true, Set.of(), List.of(), 0, SendingPolicy.DEFAULT);
+      new AccountLimits(
+          List.of(), true, List.of(), Set.of(), List.of(), List.of(), 0, SendingPolicy.DEFAULT);
 
   /** Maximum number of domains, of zones and of networks. */
   static final int LIST_MAX = 1000;
 
   public AccountLimits {
-    domains = List.copyOf(domains);
+    granted = List.copyOf(granted);
+    keyDomains = List.copyOf(keyDomains);
+    keyNetworks = List.copyOf(keyNetworks);
     zones = Set.copyOf(zones);
     networks = List.copyOf(networks);
   }
@@ -55,7 +64,9 @@ public record AccountLimits(
     return new AccountLimits(
         domains.stream().map(DomainPattern::parse).toList(),
         false,
+        List.of(),
         Set.copyOf(zones),
+        List.of(),
         List.of(),
         0,
         SendingPolicy.DEFAULT);
@@ -64,21 +75,20 @@ public record AccountLimits(
   /** Returns these limits with the domains and zones of a hook, if it has returned some. */
   public AccountLimits with(AccountLimits ofHook) {
     return new AccountLimits(
-        ofHook.domains.isEmpty() ? domains : ofHook.domains,
-        anyDomain && ofHook.domains.isEmpty(),
+        ofHook.granted,
+        anyDomain && ofHook.granted.isEmpty(),
+        keyDomains,
         ofHook.zones.isEmpty() ? zones : ofHook.zones,
         networks,
+        keyNetworks,
         untilMillis,
         policy);
   }
 
-  /**
-   * Returns whether the account has this domain.
-   *
-   * @param domain in the form of {@link io.mailraft.config.value.DomainName}, or an address literal
-   */
-  public boolean namesDomain(String domain) {
-    return domains.stream().anyMatch(pattern -> pattern.matches(domain));
+  /** Returns whether the API key can use a domain, if its account can. */
+  public boolean keyAllows(String domain) {
+    return keyDomains.isEmpty()
+        || keyDomains.stream().anyMatch(own -> DomainName.isWithin(domain, own));
   }
 
   /** Returns whether messages can use a zone. */
@@ -93,7 +103,8 @@ public record AccountLimits(
 
   /** Returns whether a client with this address can use the account. */
   public boolean allowsClient(InetAddress client) {
-    return networks.isEmpty() || Cidr.anyContains(networks, client);
+    return (networks.isEmpty() || Cidr.anyContains(networks, client))
+        && (keyNetworks.isEmpty() || Cidr.anyContains(keyNetworks, client));
   }
 
   /** Returns whether the account or its API key has expired. */

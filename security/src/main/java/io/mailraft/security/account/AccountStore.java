@@ -1,5 +1,7 @@
 package io.mailraft.security.account;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.collect.Maps;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
@@ -10,10 +12,10 @@ import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.quota.QuotaReader;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainName;
-import io.mailraft.config.value.DomainPattern;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
@@ -33,9 +35,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +53,19 @@ public final class AccountStore {
   public static final int PAGE_MAX = 1000;
 
   private static final int PASSWORD_CHARS_MIN = 8;
+  private static final Set<String> COMMON_PASSWORDS =
+      Set.of(
+          "password",
+          "passw0rd",
+          "p@ssw0rd",
+          "admin",
+          "changeme",
+          "letmein",
+          "mailraft",
+          "qwerty",
+          "qwertyuiop",
+          "welcome");
+  private static final int KEY_LIST_MAX = 50;
   private static final int KEYS_MAX = 100;
   private static final int LIST_MAX = AccountLimits.LIST_MAX;
   private static final int KEY_NAME_CHARS_MAX = 100;
@@ -64,6 +80,7 @@ public final class AccountStore {
   private final Supplier<Stream<Account>> known;
   private final Predicate<String> inUsersFile;
   private final InstantSource clock;
+  private final List<KeyCreations> creations = new CopyOnWriteArrayList<>();
   private final SecureRandom random = new SecureRandom();
 
   /**
@@ -107,7 +124,30 @@ public final class AccountStore {
    * @throws AccountException if there is none with this name
    */
   public AccountInfo get(String name) throws AccountException {
-    return info(row(name).orElseThrow(() -> unknown(name)));
+    AccountInfo.Builder account = info(row(name).orElseThrow(() -> unknown(name))).toBuilder();
+    Map<String, List<String>> creators = creators(account.build());
+    account
+        .getKeysBuilderList()
+        .forEach(key -> key.addAllHasCreated(createdBy(creators, key.getId())));
+    return account.build();
+  }
+
+  /** Adds a store whose objects are listed and removed with the keys that have created them. */
+  public void register(KeyCreations store) {
+    creations.add(store);
+  }
+
+  private Map<String, List<String>> creators(AccountInfo account) {
+    Map<String, List<String>> creators = new TreeMap<>();
+    account
+        .getKeysList()
+        .forEach(key -> creators.put("key " + key.getId(), key.getCreatedByList()));
+    creations.forEach(store -> creators.putAll(store.creators(account.getId())));
+    return creators;
+  }
+
+  private static List<String> createdBy(Map<String, List<String>> creators, String keyId) {
+    return List.copyOf(Maps.filterValues(creators, lineage -> lineage.contains(keyId)).keySet());
   }
 
   /** Returns whether an account of the cluster has this name. Reads the replica of this node. */
@@ -128,6 +168,11 @@ public final class AccountStore {
     return row(AccountIds.name(id))
         .filter(row -> row.value().getInfo().getId().equals(id))
         .isEmpty();
+  }
+
+  /** Like {@link #isRemoved}, but false for an id that the users file or a hook can have. */
+  public boolean isCertainlyRemoved(String id) {
+    return id.indexOf(':') > 0 && isRemoved(id);
   }
 
   private Optional<Row<StoredAccount>> row(String name) {
@@ -210,7 +255,6 @@ public final class AccountStore {
    * @param requested roles, limits and expiry of the account; other fields are ignored
    * @param password new password; empty to keep the present one
    * @param create whether the account must not exist yet
-   * @return the account, with the names of the accounts that lose access to its new domains
    * @throws AccountException if a value is invalid, or a new account exists already, also in the
    *     users file
    * @throws QueueException if the result is unknown after a timeout
@@ -218,11 +262,13 @@ public final class AccountStore {
   public AccountInfo set(AccountInfo requested, String password, boolean create)
       throws AccountException, QueueException {
     String name = requested.getName();
-    if (!Credentials.isName(name) || name.startsWith("#")) {
+    if (!Credentials.isName(name)
+        || name.startsWith("#")
+        || name.equals(DomainOwners.ALL_ACCOUNTS)) {
       throw invalid(
           "invalid name; expected 1 to "
               + Credentials.NAME_CHARS_MAX
-              + " characters without a colon, without spaces at the ends, and not starting with #");
+              + " characters without a colon, without spaces at the ends, not starting with #, and not *");
     }
     AccountInfo checked = checked(requested);
     if (!password.isEmpty()
@@ -232,11 +278,16 @@ public final class AccountStore {
           "invalid password; expected %d to %d characters"
               .formatted(PASSWORD_CHARS_MIN, Credentials.SECRET_CHARS_MAX));
     }
+    if (COMMON_PASSWORDS.contains(
+            CharMatcher.anyOf("0123456789!").trimTrailingFrom(AsciiCase.lower(password)))
+        || (!password.isEmpty() && "01234567890".contains(password))
+        || AsciiCase.equal(password, name)) {
+      throw invalid("the password is among the first that an attacker tries; choose another one");
+    }
     String hash =
         password.isEmpty()
             ? ""
             : ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random));
-    Reservations before = accounts.reservations().orElse(Reservations.NONE);
     edit(
         name,
         current -> {
@@ -269,39 +320,7 @@ public final class AccountStore {
           }
           return next.build();
         });
-    return get(name).toBuilder().addAllLosingAccess(losingAccess(checked, before)).build();
-  }
-
-  /**
-   * Returns the accounts that could use the new domains of an account before, as senders or by the
-   * key of a parent domain.
-   */
-  private List<String> losingAccess(AccountInfo changed, Reservations before) {
-    Reservations added =
-        new Reservations(
-            changed.getDomainsList().stream()
-                .map(DomainPattern::parse)
-                .filter(pattern -> !before.covers(pattern))
-                .collect(Collectors.toSet()),
-            Set.of());
-    if (added.patterns().isEmpty()) {
-      return List.of();
-    }
-    return known
-        .get()
-        .filter(account -> account.has(AccessRight.SEND) && !account.limits().anyDomain())
-        .filter(
-            account -> account.limits().domains().isEmpty() || losesKey(account.limits(), added))
-        .map(Account::name)
-        .sorted()
-        .limit(PAGE_MAX)
-        .toList();
-  }
-
-  private static boolean losesKey(AccountLimits limits, Reservations added) {
-    return limits.domains().stream()
-        .map(pattern -> pattern.subdomains() ? "any." + pattern.domain() : pattern.domain())
-        .anyMatch(domain -> added.closestParent(domain, limits).isPresent());
+    return get(name);
   }
 
   /** Accounts whose names differ only in case would share quotas and the filters of webhooks. */
@@ -342,23 +361,12 @@ public final class AccountStore {
             .setAnyDomain(requested.getAnyDomain())
             .setUntilMillis(until(requested.getUntilMillis()));
     if (checked.getRolesCount() == 0) {
-      throw invalid("the account has no role; expected send, read, operate or admin");
+      throw invalid("the account has no role; expected send, manage, read, operate or admin");
     }
     try {
-      Set<String> domains = new LinkedHashSet<>();
-      requested.getDomainsList().forEach(text -> domains.add(DomainPattern.parse(text).toString()));
-      Set<String> networks = new LinkedHashSet<>();
-      requested.getNetworksList().forEach(text -> networks.add(Cidr.parse(text).toString()));
-      checked.addAllDomains(domains).addAllNetworks(networks);
+      checked.addAllNetworks(networks(requested.getNetworksList()));
       checked.setPriority(priority(requested.getPriority()));
-      if (!requested.getReturnPathDomain().isEmpty()) {
-        checked.setReturnPathDomain(
-            DomainName.of(requested.getReturnPathDomain())
-                .orElseThrow(
-                    () ->
-                        invalid(
-                            "invalid domain for return paths; expected a name like bounces.example.com")));
-      }
+      var _ = QuotaReader.ofAccount(requested.getQuotaList());
     } catch (IllegalArgumentException e) {
       throw invalid(String.valueOf(e.getMessage()));
     }
@@ -374,8 +382,14 @@ public final class AccountStore {
     return checked
         .setWeight(Math.max(1, requested.getWeight()))
         .setOwnZone(requested.getOwnZone())
+        .setForeignFrom(requested.getForeignFrom())
+        .addAllQuota(requested.getQuotaList())
         .setKeepComplaints(requested.getKeepComplaints())
         .build();
+  }
+
+  private static List<String> networks(List<String> texts) {
+    return texts.stream().map(text -> Cidr.parse(text).toString()).distinct().toList();
   }
 
   private static String priority(String requested) throws AccountException {
@@ -389,7 +403,7 @@ public final class AccountStore {
   private static Set<Role> roles(List<Role> requested) throws AccountException {
     for (Role role : requested) {
       if (role == Role.ROLE_UNSPECIFIED || role == Role.UNRECOGNIZED) {
-        throw invalid("unknown role; expected send, read, operate or admin");
+        throw invalid("unknown role; expected send, manage, read, operate or admin");
       }
     }
     return new LinkedHashSet<>(requested);
@@ -426,7 +440,17 @@ public final class AccountStore {
    * @throws QueueException if the result is unknown after a timeout
    */
   public AddKeyResponse addKey(AddKeyRequest request) throws AccountException, QueueException {
-    return addKey(request, (_, _) -> {});
+    return addKey(request, List.of(), (_, _) -> {});
+  }
+
+  /**
+   * Like {@link #addKey(AddKeyRequest)}. If the caller is a key of the same account, it counts as
+   * the creator.
+   */
+  public AddKeyResponse addKey(AddKeyRequest request, Account caller)
+      throws AccountException, QueueException {
+    boolean own = caller.keyId().isPresent() && caller.name().equals(request.getAccount());
+    return addKey(request, own ? new OwnKeys(this).lineage(caller) : List.of(), (_, _) -> {});
   }
 
   /** Condition for a new key, which is checked again if the account changes at the same time. */
@@ -434,26 +458,40 @@ public final class AccountStore {
     void check(Optional<StoredAccount> account, KeyInfo key) throws AccountException;
   }
 
-  /**
-   * Returns a key with the name, roles, priority and expiry of a request, in their canonical form.
-   */
+  /** Returns a key with the values of a request, in their canonical form. */
   KeyInfo.Builder checked(AddKeyRequest request) throws AccountException {
     if (request.getName().length() > KEY_NAME_CHARS_MAX
         || request.getName().chars().anyMatch(Character::isISOControl)) {
       throw invalid(
           "invalid name of the key; expected at most " + KEY_NAME_CHARS_MAX + " characters");
     }
-    return KeyInfo.newBuilder()
-        .setName(request.getName())
-        .addAllRoles(roles(request.getRolesList()))
+    if (request.getDomainsCount() > KEY_LIST_MAX || request.getNetworksCount() > KEY_LIST_MAX) {
+      throw invalid("a key has at most " + KEY_LIST_MAX + " domains and networks each");
+    }
+    KeyInfo.Builder key = KeyInfo.newBuilder();
+    try {
+      key.addAllDomains(
+          request.getDomainsList().stream().map(DomainName::ofSenders).distinct().toList());
+      key.addAllNetworks(networks(request.getNetworksList()));
+    } catch (IllegalArgumentException e) {
+      throw invalid(String.valueOf(e.getMessage()));
+    }
+    return key.setName(request.getName())
+        .addAllRoles(
+            request.getRolesCount() == 0 ? Set.of(Role.SEND) : roles(request.getRolesList()))
         .setPriority(priority(request.getPriority()))
         .setUntilMillis(until(request.getUntilMillis()));
   }
 
-  AddKeyResponse addKey(AddKeyRequest request, KeyCheck condition)
+  AddKeyResponse addKey(AddKeyRequest request, List<String> createdBy, KeyCheck condition)
       throws AccountException, QueueException {
     ApiKey key = ApiKey.create(random);
-    KeyInfo info = checked(request).setId(key.id()).setCreatedMillis(clock.millis()).build();
+    KeyInfo info =
+        checked(request)
+            .setId(key.id())
+            .addAllCreatedBy(createdBy)
+            .setCreatedMillis(clock.millis())
+            .build();
     edit(
         request.getAccount(),
         current -> {
@@ -466,7 +504,8 @@ public final class AccountStore {
           }
           Set<AccessRight> rights = ClusterAccount.rights(next.getInfo().getRolesList());
           if (!rights.containsAll(ClusterAccount.rights(info.getRolesList()))) {
-            throw invalid("the key would have a role that its account does not have");
+            throw invalid(
+                "the key would have a role that its account does not have; the default role of a key is send");
           }
           next.getInfoBuilder().addKeys(info);
           return next.putKeyHashes(key.id(), key.hash()).build();
@@ -475,27 +514,53 @@ public final class AccountStore {
   }
 
   /**
-   * Removes an API key.
+   * Removes an API key. The call can be repeated as long as something exists that the key has
+   * created.
    *
+   * @param keepCreated whether the keys, webhooks and domains stay that the key has created, also
+   *     through other keys
+   * @return these objects, like {@code webhook wh.1f}
    * @throws AccountException if there is no such account or key
    * @throws QueueException if the result is unknown after a timeout
    */
-  public void removeKey(String account, String id) throws AccountException, QueueException {
+  public List<String> removeKey(String account, String id, boolean keepCreated)
+      throws AccountException, QueueException {
+    return removeKey(account, id, keepCreated, (_, _) -> {});
+  }
+
+  /**
+   * @param condition is checked for each key that would be removed
+   */
+  List<String> removeKey(String account, String id, boolean keepCreated, KeyCheck condition)
+      throws AccountException, QueueException {
+    AccountInfo before = get(account);
+    List<String> created = createdBy(creators(before), id);
+    if (created.isEmpty()
+        && before.getKeysList().stream().noneMatch(key -> key.getId().equals(id))) {
+      throw new AccountException(
+          Reason.UNKNOWN, "account %s has no key %s".formatted(account, ApiKey.masked(id)));
+    }
+    // The keys go first, so that they create nothing more.
     edit(
         account,
         current -> {
           StoredAccount.Builder next = current.orElseThrow(() -> unknown(account)).toBuilder();
-          List<KeyInfo> kept =
-              next.getInfo().getKeysList().stream().filter(key -> !key.getId().equals(id)).toList();
-          if (kept.size() == next.getInfo().getKeysCount()) {
-            throw new AccountException(
-                Reason.UNKNOWN,
-                "account %s has no key %s; \"mailraft account show %1$s\" lists its keys"
-                    .formatted(account, id));
+          List<KeyInfo> keys = next.getInfo().getKeysList();
+          next.getInfoBuilder().clearKeys();
+          for (KeyInfo key : keys) {
+            if (key.getId().equals(id) || (!keepCreated && key.getCreatedByList().contains(id))) {
+              condition.check(current, key);
+              next.removeKeyHashes(key.getId());
+            } else {
+              next.getInfoBuilder().addKeys(key);
+            }
           }
-          next.getInfoBuilder().clearKeys().addAllKeys(kept);
-          return next.removeKeyHashes(id).build();
+          return next.build();
         });
+    for (KeyCreations store : keepCreated ? List.<KeyCreations>of() : creations) {
+      store.removeCreatedBy(before.getId(), id);
+    }
+    return created;
   }
 
   /**

@@ -58,6 +58,11 @@ public record ApiKey(String id, String text) {
         : Optional.empty();
   }
 
+  /** Returns a text in which each key is cut to its id. */
+  public static String masked(String text) {
+    return FORM.matcher(text).replaceAll("$1_...");
+  }
+
   ByteString hash() {
     return sha256(text);
   }

@@ -7,7 +7,6 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.value.Cidr;
-import io.mailraft.config.value.DomainPattern;
 import io.mailraft.queue.control.Namespace.Row;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -50,10 +49,12 @@ public record ClusterAccount(
     AccountInfo info = stored.getInfo();
     AccountLimits limits =
         new AccountLimits(
-            info.getDomainsList().stream().map(DomainPattern::parse).toList(),
+            List.of(),
             info.getAnyDomain(),
+            List.of(),
             Set.copyOf(new HashSet<>(info.getZonesList())),
             info.getNetworksList().stream().map(Cidr::parse).toList(),
+            List.of(),
             info.getUntilMillis(),
             SendingPolicy.of(info));
     Set<AccessRight> rights = rights(info.getRolesList());
@@ -95,9 +96,6 @@ public record ClusterAccount(
 
   /** Returns the rights of a key, which never exceed those of its account. */
   static Set<AccessRight> ofKey(Set<AccessRight> account, KeyInfo key) {
-    if (key.getRolesCount() == 0) {
-      return account;
-    }
     Set<AccessRight> rights = rights(key.getRolesList());
     rights.retainAll(account);
     return rights;
@@ -108,7 +106,7 @@ public record ClusterAccount(
     Set<AccessRight> rights = EnumSet.noneOf(AccessRight.class);
     for (Role role : roles) {
       switch (role) {
-        case SEND, READ, OPERATE, ADMIN ->
+        case SEND, MANAGE, READ, OPERATE, ADMIN ->
             rights.addAll(AccessRight.valueOf(role.name()).withIncluded());
         case ROLE_UNSPECIFIED, UNRECOGNIZED -> {} // A role of a newer version gives no right here.
       }
@@ -123,10 +121,12 @@ public record ClusterAccount(
             .min(Long::compare)
             .orElse(0L);
     return new AccountLimits(
-        limits.domains(),
+        limits.granted(),
         limits.anyDomain(),
+        key.getDomainsList(),
         limits.zones(),
         limits.networks(),
+        key.getNetworksList().stream().map(Cidr::parse).toList(),
         untilMillis,
         limits.policy().withPriority(key.getPriority()));
   }

@@ -66,7 +66,7 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
       Map<String, ClusterAccount> byName,
       Map<String, ClusterAccount> byKey,
       List<PasswordHash> hashes,
-      Reservations reserved) {
+      Set<String> ownZones) {
 
     static Accounts of(Map<String, ClusterAccount> byName) {
       Map<String, ClusterAccount> byKey = new HashMap<>();
@@ -80,13 +80,9 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
               .flatMap(account -> account.hash().stream())
               .sorted(Comparator.comparingLong(PasswordHash::cost))
               .toList(),
-          new Reservations(
-              byName.values().stream()
-                  .flatMap(account -> account.account().limits().domains().stream())
-                  .collect(Collectors.toSet()),
-              byName.values().stream()
-                  .flatMap(account -> account.account().limits().policy().ownZone().stream())
-                  .collect(Collectors.toSet())));
+          byName.values().stream()
+              .flatMap(account -> account.account().limits().policy().ownZone().stream())
+              .collect(Collectors.toSet()));
     }
   }
 
@@ -194,9 +190,11 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
     return current.isPresent();
   }
 
-  /** Returns the domains and zones that accounts have; empty before the accounts have been read. */
-  public Optional<Reservations> reservations() {
-    return current.map(Accounts::reserved);
+  /**
+   * Returns the zones that accounts have as their own; empty before the accounts have been read.
+   */
+  public Optional<Set<String>> ownZones() {
+    return current.map(Accounts::ownZones);
   }
 
   /** Returns the number of accounts. */

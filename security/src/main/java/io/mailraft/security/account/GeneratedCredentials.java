@@ -9,6 +9,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.HostPort;
 import java.net.InetAddress;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Credentials of a new account, as each kind of client must send them, with commands to try them.
@@ -25,9 +26,8 @@ public record GeneratedCredentials(
   public static GeneratedCredentials ofKey(
       AccountInfo account, AddKeyResponse added, MailraftConfig config) {
     String domain =
-        account.getDomainsList().stream()
+        Stream.concat(added.getKey().getDomainsList().stream(), account.getDomainsList().stream())
             .findFirst()
-            .map(pattern -> pattern.startsWith("*.") ? "mail" + pattern.substring(1) : pattern)
             .orElse("example.com");
     boolean canSend =
         ClusterAccount.ofKey(ClusterAccount.rights(account.getRolesList()), added.getKey())
@@ -39,9 +39,12 @@ public record GeneratedCredentials(
         config);
   }
 
-  /** Returns the URL of the HTTP listener of a node, without a path. */
+  /** Returns the URL of the web console and the admin API of a node, without a path. */
   public static String url(MailraftConfig config) {
-    HttpConfig http = config.http();
+    return url(config, config.consoleListener().orElse(config.http()));
+  }
+
+  private static String url(MailraftConfig config, HttpConfig http) {
     return (http.tls().isPresent() ? "https://" : "http://")
         + address(http.listen(), smtp(config).hostname());
   }
@@ -72,7 +75,7 @@ public record GeneratedCredentials(
 
   private String textForSending(String from) {
     SmtpConfig smtp = smtp(config);
-    String url = url(config) + "/v1/messages";
+    String url = url(config, config.http()) + "/v1/messages";
     String tls = smtp.tls().isEmpty() ? "" : smtp.implicitTls() ? " --tls-on-connect" : " --tls";
     String message =
         " --json '{\"from\": \"" + from + "\", \"to\": \"b@example.com\", \"text\": \"test\"}' ";

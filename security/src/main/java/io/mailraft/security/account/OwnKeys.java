@@ -8,19 +8,26 @@ import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.credentials.StoredAccount;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.security.account.AccountException.Reason;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
  * API keys of an account, as the account itself manages them. No call gives the caller more rights
  * or a later expiry than its login has. Thread-safe.
  */
 public final class OwnKeys {
+  /** Generations of keys that can create each other. */
+  private static final int LINEAGE_MAX = 100;
+
   private final AccountStore store;
 
   public OwnKeys(AccountStore store) {
@@ -35,7 +42,9 @@ public final class OwnKeys {
       Optional<String> name,
       Optional<List<Role>> roles,
       Optional<Long> untilMillis,
-      Optional<Priority> priority) {}
+      Optional<Priority> priority,
+      Optional<List<String>> domains,
+      Optional<List<String>> networks) {}
 
   /** Returns the keys of the caller's account. */
   public List<KeyInfo> list(Account caller) throws AccountException {
@@ -43,8 +52,8 @@ public final class OwnKeys {
   }
 
   /**
-   * Creates a key. By default, it can only send, and has the expiry and priority of the caller's
-   * key.
+   * Creates a key. By default, it can only send, and has the expiry, priority and bindings of the
+   * caller's key.
    *
    * @param keysMax number of keys that the account can have afterwards
    */
@@ -58,12 +67,22 @@ public final class OwnKeys {
             .addAllRoles(values.roles().orElse(List.of(Role.SEND)))
             .setUntilMillis(values.untilMillis().orElse(own.getUntilMillis()))
             .setPriority(values.priority().map(Priority::text).orElse(own.getPriority()))
+            .addAllDomains(values.domains().orElse(own.getDomainsList()))
+            .addAllNetworks(values.networks().orElse(own.getNetworksList()))
             .build();
     return store.addKey(
         request,
+        lineage(caller),
         (current, key) -> {
           Login login = new Login(caller, current.orElseThrow(OwnKeys::ended).getInfo());
           login.checkCovers(key, "the new key would have");
+          if (key.getCreatedByCount() > LINEAGE_MAX) {
+            throw new AccountException(
+                Reason.LIMIT,
+                "the key of this request ends a chain of "
+                    + LINEAGE_MAX
+                    + " keys; use an earlier one, or get a new one from the operator");
+          }
           if (login.account.getKeysCount() >= keysMax) {
             throw new AccountException(
                 Reason.LIMIT,
@@ -82,6 +101,8 @@ public final class OwnKeys {
                     .setName(values.name().orElse(""))
                     .addAllRoles(values.roles().orElse(List.of()))
                     .setUntilMillis(values.untilMillis().orElse(0L))
+                    .addAllDomains(values.domains().orElse(List.of()))
+                    .addAllNetworks(values.networks().orElse(List.of()))
                     .build())
             .build();
     store.edit(
@@ -93,6 +114,10 @@ public final class OwnKeys {
           KeyInfo.Builder key = next.getInfoBuilder().getKeysBuilder(index);
           values.name().ifPresent(key::setName);
           values.roles().ifPresent(_ -> key.clearRoles().addAllRoles(given.getRolesList()));
+          values.domains().ifPresent(_ -> key.clearDomains().addAllDomains(given.getDomainsList()));
+          values
+              .networks()
+              .ifPresent(_ -> key.clearNetworks().addAllNetworks(given.getNetworksList()));
           values.untilMillis().ifPresent(key::setUntilMillis);
           values.priority().map(Priority::text).ifPresent(key::setPriority);
           login.checkCovers(key.build(), "the changed key would have");
@@ -104,24 +129,54 @@ public final class OwnKeys {
         .orElseThrow(OwnKeys::unknown);
   }
 
-  /** Removes a key, which can be that of the caller. */
-  public void remove(Account caller, String id) throws AccountException, QueueException {
-    store.edit(
+  /** Removes a key, which can be that of the caller, as {@link AccountStore#removeKey} does. */
+  public List<String> remove(Account caller, String id, boolean keepCreated)
+      throws AccountException, QueueException {
+    KeyInfo own = new Login(caller, store.get(caller.name())).key;
+    if (!keepCreated && own.getCreatedByList().contains(id)) {
+      throw new AccountException(
+          Reason.FORBIDDEN,
+          "key "
+              + id
+              + " has created the key of this request, which would be removed with it; add keepCreated=true, or use another key");
+    }
+    if (!own.getDomainsList().isEmpty()
+        && list(caller).stream().noneMatch(key -> key.getId().equals(id))) {
+      throw unknown(); // A removed key may have created domains that this one cannot see.
+    }
+    return store.removeKey(
         caller.name(),
-        current -> {
-          StoredAccount.Builder next = current.orElseThrow(OwnKeys::ended).toBuilder();
-          int index = new Login(caller, next.getInfo()).changeable(id);
-          next.getInfoBuilder().removeKeys(index);
-          return next.removeKeyHashes(id).build();
-        });
+        id,
+        keepCreated,
+        (current, key) ->
+            new Login(caller, current.orElseThrow(OwnKeys::ended).getInfo())
+                .changeable(key.getId()));
   }
 
   /**
-   * Returns the id of the key with which an account has logged in; empty after another kind of
-   * login.
+   * Returns the creators of the caller's key, and then this key; empty after another kind of login.
+   * Objects store this list, so that a leaked key cannot hide them behind other keys.
    */
-  public static Optional<String> keyId(Account caller) {
-    return ClusterAccount.keyId(caller.credential());
+  public List<String> lineage(Account caller) throws AccountException {
+    Login login = new Login(caller, store.get(caller.name()));
+    List<String> lineage = new ArrayList<>(login.key.getCreatedByList());
+    caller.keyId().ifPresent(lineage::add);
+    return lineage;
+  }
+
+  /** Returns whether a binding allows all that another one does. An empty one allows everything. */
+  private static boolean covers(
+      List<String> own, List<String> other, BiPredicate<String, String> isWithin) {
+    return own.isEmpty()
+        || (!other.isEmpty()
+            && other.stream()
+                .allMatch(part -> own.stream().anyMatch(whole -> isWithin.test(part, whole))));
+  }
+
+  private static boolean isSubnet(String part, String whole) {
+    Cidr inner = Cidr.parse(part);
+    Cidr outer = Cidr.parse(whole);
+    return outer.prefix() <= inner.prefix() && outer.contains(inner.network());
   }
 
   private static AccountException ended() {
@@ -137,7 +192,7 @@ public final class OwnKeys {
   private static final class Login {
     private final AccountInfo account;
 
-    /** Key of the login; one without own values after a login with the password. */
+    /** Key of the login; one with the roles of the account after a login with the password. */
     private final KeyInfo key;
 
     private final Set<AccessRight> rights;
@@ -146,11 +201,11 @@ public final class OwnKeys {
       if (!account.getId().equals(caller.id())) {
         throw ended();
       }
-      Optional<String> id = keyId(caller);
+      Optional<String> id = caller.keyId();
       this.account = account;
       this.key =
           id.isEmpty()
-              ? KeyInfo.getDefaultInstance()
+              ? KeyInfo.newBuilder().addAllRoles(account.getRolesList()).build()
               : account.getKeysList().stream()
                   .filter(one -> one.getId().equals(id.get()))
                   .findFirst()
@@ -175,8 +230,18 @@ public final class OwnKeys {
     }
 
     void checkCovers(KeyInfo other, String subject) throws AccountException {
-      List<Role> roles = other.getRolesCount() == 0 ? account.getRolesList() : other.getRolesList();
-      if (!rights.containsAll(ClusterAccount.rights(roles))) {
+      boolean domainsCovered =
+          covers(key.getDomainsList(), other.getDomainsList(), DomainName::isWithin);
+      if (!domainsCovered
+          || !covers(key.getNetworksList(), other.getNetworksList(), OwnKeys::isSubnet)) {
+        throw new AccountException(
+            Reason.FORBIDDEN,
+            subject
+                + " more "
+                + (domainsCovered ? "networks" : "domains")
+                + " than the key of this request");
+      }
+      if (!rights.containsAll(ClusterAccount.rights(other.getRolesList()))) {
         throw new AccountException(
             Reason.FORBIDDEN, subject + " a role that the login of this request lacks");
       }

@@ -1,6 +1,8 @@
 package io.mailraft.security.account;
 
 import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.config.quota.Quota;
+import io.mailraft.config.quota.QuotaReader;
 import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.flow.Priority;
 import java.util.Optional;
@@ -12,7 +14,8 @@ import java.util.Optional;
  *     FairQueue#WEIGHT_MAX}
  * @param priority priority of messages that name none
  * @param ownZone zone of all mail, which is reserved for the accounts that have it
- * @param returnPathDomain domain of signed return paths, instead of {@code reports.domain}
+ * @param foreignFrom whether From can have any domain if the envelope sender has an own one
+ * @param quota limits that replace those of the cluster document
  * @param keepComplaints whether the account is forbidden to delete suppressions for complaints and
  *     unsubscriptions
  */
@@ -20,12 +23,13 @@ public record SendingPolicy(
     int weight,
     Priority priority,
     Optional<String> ownZone,
-    Optional<String> returnPathDomain,
+    boolean foreignFrom,
+    Optional<Quota> quota,
     boolean keepComplaints) {
 
   /** Policy of accounts without settings, and of mail without an account. */
   public static final SendingPolicy DEFAULT =
-      new SendingPolicy(1, Priority.NORMAL, Optional.empty(), Optional.empty(), false);
+      new SendingPolicy(1, Priority.NORMAL, Optional.empty(), false, Optional.empty(), false);
 
   /**
    * Returns the policy of a stored account.
@@ -37,7 +41,10 @@ public record SendingPolicy(
             Math.clamp(info.getWeight(), 1, FairQueue.WEIGHT_MAX),
             Priority.NORMAL,
             given(info.getOwnZone()),
-            given(info.getReturnPathDomain()),
+            info.getForeignFrom(),
+            Optional.of(info.getQuotaList())
+                .filter(limits -> !limits.isEmpty())
+                .map(QuotaReader::ofAccount),
             info.getKeepComplaints())
         .withPriority(info.getPriority());
   }
@@ -51,6 +58,6 @@ public record SendingPolicy(
     return name.isEmpty()
         ? this
         : new SendingPolicy(
-            weight, Priority.parse(name), ownZone, returnPathDomain, keepComplaints);
+            weight, Priority.parse(name), ownZone, foreignFrom, quota, keepComplaints);
   }
 }

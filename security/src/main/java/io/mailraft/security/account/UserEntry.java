@@ -1,6 +1,7 @@
 package io.mailraft.security.account;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Sets;
 import io.mailraft.config.node.AccessRight;
 import java.util.EnumSet;
 import java.util.List;
@@ -64,7 +65,7 @@ public record UserEntry(Account account, PasswordHash hash) {
   }
 
   private static Account account(String name, List<String> words, String credential) {
-    Set<AccessRight> rights = EnumSet.of(AccessRight.SEND);
+    Set<AccessRight> rights = AccessRight.MANAGE.withIncluded();
     for (AccessRight right : RIGHTS) {
       if (words.contains(word(right))) {
         rights.add(right);
@@ -72,7 +73,10 @@ public record UserEntry(Account account, PasswordHash hash) {
     }
     boolean trustRouting = words.contains(TRUST_ROUTING);
     boolean anyDomain = words.contains(ANY_DOMAIN);
-    if (words.size() != rights.size() - 1 + (trustRouting ? 1 : 0) + (anyDomain ? 1 : 0)) {
+    if (words.size()
+        != Sets.intersection(rights, RIGHTS).size()
+            + (trustRouting ? 1 : 0)
+            + (anyDomain ? 1 : 0)) {
       throw new IllegalArgumentException(
           "unknown or repeated right after the hash; expected a comma-separated list of: "
               + TRUST_ROUTING

@@ -2,11 +2,14 @@ package io.mailraft.security.auth;
 
 import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.collect.Sets;
 import com.google.common.hash.Hashing;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.AccessConfig;
-import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.ListenerAuth;
-import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ApiKey;
@@ -15,6 +18,7 @@ import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
+import io.mailraft.security.account.DomainOwners;
 import io.mailraft.security.account.PasswordHash;
 import io.mailraft.security.account.Reservations;
 import io.mailraft.security.account.SendingPolicy;
@@ -29,7 +33,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -79,6 +82,9 @@ public final class Authenticator implements AutoCloseable {
   private final SecretKeySpec key;
   private final PasswordHash defaultDummyHash;
   private volatile Consumer<Account> loginListener = _ -> {};
+
+  private volatile DomainOwners domains = DomainOwners.NONE;
+  private volatile CurrentSettings document = () -> Optional.of(ClusterDocumentSettings.NONE);
 
   /**
    * Account with a password.
@@ -139,6 +145,13 @@ public final class Authenticator implements AutoCloseable {
     return sessions;
   }
 
+  /** Sets the sources of the domains and of the cluster document. Call before the first login. */
+  public void follow(DomainOwners owners, CurrentSettings current) {
+    domains = owners;
+    document = current;
+    sessions.ifPresent(all -> all.follow(current));
+  }
+
   /** Sets the listener for successful logins, cached or not. It must not block. */
   public void onLogin(Consumer<Account> listener) {
     loginListener = listener;
@@ -164,7 +177,9 @@ public final class Authenticator implements AutoCloseable {
 
   /** Returns the domains and zones that accounts have; empty before the accounts have been read. */
   public Optional<Reservations> reservations() {
-    return cluster.reservations();
+    return cluster
+        .ownZones()
+        .flatMap(zones -> document.get().map(current -> new Reservations(domains, zones, current)));
   }
 
   /**
@@ -254,7 +269,7 @@ public final class Authenticator implements AutoCloseable {
                     known.account().id(),
                     login.name(),
                     false,
-                    known.account().has(AccessRight.SEND) ? login.rights() : Set.of(),
+                    Sets.intersection(known.account().rights(), login.rights()),
                     known.account().limits().with(login.limits()),
                     hookCredential(known)))
         .orElse(login);
@@ -271,7 +286,9 @@ public final class Authenticator implements AutoCloseable {
     }
     return account.limits().allowsClient(client)
         ? Optional.empty()
-        : Optional.of("the account cannot be used from your address");
+        : Optional.of(
+            (account.limits().keyNetworks().isEmpty() ? "the account" : "the API key")
+                + " cannot be used from your address");
   }
 
   private CompletableFuture<AuthResult> delayed(AuthResult answer, long beginNanos) {
@@ -311,7 +328,8 @@ public final class Authenticator implements AutoCloseable {
                 .addKeyValue("client", client.getHostAddress())
                 .addKeyValue("transport", transport)
                 .addKeyValue(
-                    "account", credentials instanceof Password named ? named.name() : "(token)")
+                    "account",
+                    credentials instanceof Password named ? ApiKey.masked(named.name()) : "(token)")
                 .log("login failed{}", limitReached ? ", further logins are delayed" : "");
           }
           return result;
@@ -477,12 +495,12 @@ public final class Authenticator implements AutoCloseable {
       return apiKey.get().id();
     }
     return switch (credentials) {
-      case Password given -> Quotas.account(given.name());
+      case Password given -> AsciiCase.lower(given.name());
       case Token given when plugins.exist() && !plugins.splitsTokens() ->
           account(credentials)
-              .map(known -> Quotas.account(known.account().name()))
+              .map(known -> AsciiCase.lower(known.account().name()))
               .orElse(given.text());
-      case Token given -> local(given).map(own -> Quotas.account(own.name())).orElse(given.text());
+      case Token given -> local(given).map(own -> AsciiCase.lower(own.name())).orElse(given.text());
     };
   }
 
@@ -523,13 +541,29 @@ public final class Authenticator implements AutoCloseable {
     checks.close();
   }
 
+  /** Returns the accounts of the cluster for the queue. */
+  public AccountDirectory directory() {
+    return new AccountDirectory(
+        name -> cluster.find(name).map(found -> found.account().id()), id -> policy(id).quota());
+  }
+
+  /** Returns the id for a name; empty if no account has it, and no hook could return it. */
+  public Optional<String> idOf(String name) {
+    return find(name)
+        .map(Account::id)
+        .or(() -> Optional.of(name).filter(_ -> plugins.exist() && Credentials.isName(name)));
+  }
+
   /**
-   * Returns whether another account of the cluster has the name of the account with this id now.
+   * Returns whether the account with an id exists, and can use all domains. Can block after the
+   * start.
    */
-  public boolean isReplaced(String id) {
-    return cluster
-        .find(AccountIds.name(id))
-        .filter(found -> !found.account().id().equals(id))
+  public boolean hasAnyDomain(String id) {
+    if (!cluster.isReady()) {
+      cluster.awaitCurrent();
+    }
+    return find(AccountIds.name(id))
+        .filter(found -> found.id().equals(id) && found.limits().anyDomain())
         .isPresent();
   }
 }

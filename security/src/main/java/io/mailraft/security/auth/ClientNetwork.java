@@ -1,6 +1,6 @@
 package io.mailraft.security.auth;
 
-import io.mailraft.config.quota.Quotas;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.security.account.Account;
 import java.net.InetAddress;
 import java.util.HexFormat;
@@ -16,7 +16,7 @@ public final class ClientNetwork {
   /** Returns the key for limits per client: the account, or the network without an account. */
   public static String name(Optional<Account> account, InetAddress client) {
     return account
-        .map(known -> "account " + Quotas.account(known.name()))
+        .map(known -> "account " + AsciiCase.lower(known.id()))
         .orElseGet(() -> "address " + of(client));
   }
 

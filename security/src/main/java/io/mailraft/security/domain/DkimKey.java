@@ -1,30 +1,55 @@
-package io.mailraft.security.dkim;
+package io.mailraft.security.domain;
 
 import io.mailraft.api.secrets.DkimKeyState;
 import io.mailraft.api.secrets.StoredDkimKey;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.delivery.dkim.SigningKey;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.util.List;
 
-/**
- * Stored key of a domain.
- *
- * @param revision revision of the entry
- * @param writtenMillis time of the last change, Unix milliseconds
- */
-public record DkimKey(
-    String domain, String selector, StoredDkimKey stored, long revision, long writtenMillis) {
-
-  /** Returns whether the key exists, and is not only a mark of a removed one. */
-  boolean exists() {
-    return stored.getState() != DkimKeyState.DKIM_KEY_REMOVED;
+/** Key of a domain. */
+public record DkimKey(StoredDkimKey stored) {
+  public String selector() {
+    return stored.getSelector();
   }
 
+  /** Returns whether the key signs mail. */
   public boolean signs() {
     return stored.getState() == DkimKeyState.DKIM_KEY_SIGNING;
   }
 
+  /** Returns whether the key will sign as soon as its record is visible. */
+  public boolean waits() {
+    return stored.getState() == DkimKeyState.DKIM_KEY_WAITING;
+  }
+
   /** Returns the name of the DNS record. */
   public String recordName() {
-    return PublicKeyRecord.name(domain, selector);
+    return PublicKeyRecord.name(stored.getDomain(), selector());
+  }
+
+  /** Returns whether one of some TXT records has this key. */
+  public boolean isAmong(List<String> texts) {
+    return texts.stream()
+        .map(PublicKeyRecord::publicKey)
+        .anyMatch(PublicKeyRecord.publicKey(stored.getRecord())::equals);
+  }
+
+  KeyAlgorithm algorithm() {
+    return stored.getAlgorithm().equals(KeyAlgorithm.ED25519.keyType())
+        ? KeyAlgorithm.ED25519
+        : KeyAlgorithm.RSA;
+  }
+
+  /** Returns the key for signing, from its decrypted private key. */
+  SigningKey withPrivateKey(byte[] pkcs8) throws IOException {
+    try {
+      return SigningKey.of(stored.getDomain(), selector(), algorithm(), pkcs8);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("DKIM key " + this + " is damaged", e);
+    }
   }
 
   /** Returns domain and selector, without the encrypted key. */

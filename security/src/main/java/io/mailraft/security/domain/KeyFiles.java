@@ -1,6 +1,8 @@
-package io.mailraft.security.dkim;
+package io.mailraft.security.domain;
 
 import io.mailraft.config.value.DomainName;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.security.account.AccountException;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Import of key files {@code DOMAIN.SELECTOR.pem} from a directory. A file is imported if it is
- * newer than the stored key, or than its removal. Used by one thread.
+ * new, and its key was never removed. Used by one thread.
  */
 final class KeyFiles {
   private static final Logger LOG = LoggerFactory.getLogger(KeyFiles.class);
@@ -31,16 +33,16 @@ final class KeyFiles {
   private static final int REPORTED_MAX = 1_000;
 
   private final Path directory;
-  private final DkimKeys keys;
+  private final Domains domains;
 
   /** Problems that were logged. */
   private final Set<String> reported = new HashSet<>();
 
   private Optional<FileTime> imported = Optional.empty();
 
-  KeyFiles(Path directory, DkimKeys keys) {
+  KeyFiles(Path directory, Domains domains) {
     this.directory = directory;
-    this.keys = keys;
+    this.domains = domains;
   }
 
   /** Imports new files if the directory was changed since the last import. */
@@ -65,12 +67,12 @@ final class KeyFiles {
       imported = Optional.empty(); // Most nodes have no such directory.
     } catch (IOException e) {
       LOG.warn("DKIM keys not imported directory={}: {}", directory, e.toString());
-    } catch (SecretsUnavailableException e) {
+    } catch (SecretsUnavailableException | QueueException e) {
       LOG.warn("DKIM keys not imported directory={}: {}", directory, e.getMessage());
     }
   }
 
-  private void importFile(Path file) throws SecretsUnavailableException {
+  private void importFile(Path file) throws SecretsUnavailableException, QueueException {
     String name = String.valueOf(file.getFileName());
     String stem = name.substring(0, name.length() - SUFFIX.length());
     int dot = stem.lastIndexOf('.');
@@ -82,18 +84,31 @@ final class KeyFiles {
     }
     try {
       long fileMillis = Files.getLastModifiedTime(file).toMillis();
-      Optional<DkimKey> stored = keys.find(domain.get(), selector.get());
-      if (stored.filter(key -> key.writtenMillis() >= fileMillis).isPresent()) {
+      Optional<DkimKey> stored =
+          domains.store().named(domain.get()).flatMap(found -> found.key(selector.get()));
+      // A new node or a deployment gives an old file a new time, and the domain can have another
+      // owner by now.
+      if (stored.isEmpty() && domains.store().wasRemoved(domain.get(), selector.get())) {
+        throw new IOException(
+            "this key was removed; delete the file, or use \"mailraft dkim import\"");
+      }
+      if (stored.filter(key -> key.stored().getCreatedMillis() >= fileMillis).isPresent()) {
         return;
       }
       if (Files.size(file) > FILE_BYTES_MAX) {
         throw new IOException("too large for a key");
       }
-      DkimKey key = keys.importKey(domain.get(), selector.get(), Files.readString(file));
-      if (stored.isEmpty() || stored.get().revision() != key.revision()) {
-        LOG.info("DKIM key imported domain={} selector={}", key.domain(), key.selector());
+      DkimKey key = domains.importKey(domain.get(), selector.get(), Files.readString(file));
+      if (stored.isEmpty()) {
+        LOG.info("DKIM key imported domain={} selector={}", domain.get(), key.selector());
+        if (domains.get(domain.get()).owners().isEmpty()) {
+          LOG.warn(
+              "domain has no account as owner domain={}: clients that log in cannot send from it until you run \"mailraft domain set {} --account NAME\", or '*' for all",
+              domain.get(),
+              domain.get());
+        }
       }
-    } catch (IOException | DkimKeyException e) {
+    } catch (IOException | AccountException e) {
       report(file, String.valueOf(e.getMessage()));
     }
   }

@@ -1,4 +1,4 @@
-package io.mailraft.security.dkim;
+package io.mailraft.security.domain;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -152,8 +152,7 @@ public final class ProvidedKeys {
       throw new IOException("stored DKIM key " + id + " is damaged", e);
     }
     byte[] pkcs8 = secretsKey.open(bound(id), stored.getPrivateKey());
-    return Optional.of(
-        DkimKeys.signingKey(stored.getDomain(), stored.getSelector(), stored, pkcs8));
+    return Optional.of(new DkimKey(stored).withPrivateKey(pkcs8));
   }
 
   /**

@@ -1,13 +1,12 @@
 /**
- * DKIM keys: storage, import, rotation and selection for messages.
+ * Sender domains: their owners, their proofs and their DKIM keys.
  *
- * <p>{@link io.mailraft.security.dkim.DkimKeys} has the keys of domains, {@link
- * io.mailraft.security.dkim.ProvidedKeys} those that the operator's application returns. Both are
- * in the replicated key-value store, with the private key encrypted. {@link
- * io.mailraft.security.dkim.DkimKeySelector} finds the keys of each message. {@link
- * io.mailraft.security.dkim.DkimTasks} checks DNS records and imports files.
+ * <p>{@link io.mailraft.security.domain.DomainStore} stores them, and {@link
+ * io.mailraft.security.domain.Domains} has the changes. {@link
+ * io.mailraft.security.domain.DomainVerifier} follows their DNS records. {@link
+ * io.mailraft.security.domain.DkimKeySelector} has the rule for signatures.
  */
 @NullMarked
-package io.mailraft.security.dkim;
+package io.mailraft.security.domain;
 
 import org.jspecify.annotations.NullMarked;

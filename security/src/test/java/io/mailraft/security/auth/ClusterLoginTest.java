@@ -173,7 +173,7 @@ class ClusterLoginTest extends AuthenticatorCase {
     AddKeyResponse key = addKey(0);
     Token token = new Token(key.getSecret());
     Account byKey = logIn(token);
-    store.removeKey(name, key.getKey().getId());
+    store.removeKey(name, key.getKey().getId(), false);
     assertThat(ask(authenticator, token, HERE)).isEqualTo(new AuthResult.Denied());
     assertThat(authenticator.isCurrent(byKey)).isFalse();
 
@@ -211,7 +211,7 @@ class ClusterLoginTest extends AuthenticatorCase {
     assertThat(authenticator.isCurrent(beforeAccount)).isFalse();
 
     Account sender = logIn(byHook());
-    assertThat(sender.rights()).containsExactly(AccessRight.SEND);
+    assertThat(sender.rights()).containsExactlyInAnyOrder(AccessRight.SEND, AccessRight.MANAGE);
     set(account().clearRoles().addRoles(Role.READ), "");
     assertThat(authenticator.isCurrent(sender)).isFalse();
     assertThat(logIn(byHook()).rights()).isEmpty();
@@ -236,11 +236,11 @@ class ClusterLoginTest extends AuthenticatorCase {
   void i12_a_later_account_with_the_same_name_replaces_an_id() throws Exception {
     set(account(), "");
     String id = store.get(name).getId();
-    assertThat(authenticator.isReplaced(id)).isFalse();
+    assertThat(authenticator.directory().isReplaced(id)).isFalse();
     store.remove(name);
-    assertThat(authenticator.isReplaced(id)).isFalse();
+    assertThat(authenticator.directory().isReplaced(id)).isFalse();
     set(account(), "");
-    assertThat(authenticator.isReplaced(id)).isTrue();
+    assertThat(authenticator.directory().isReplaced(id)).isTrue();
   }
 
   @Test

@@ -1,10 +1,14 @@
-package io.mailraft.security.dkim;
+package io.mailraft.security.domain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.log.EntryBackup;
+import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.DnsConfig;
+import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ContentConverter;
@@ -15,6 +19,8 @@ import io.mailraft.delivery.content.SigningContentConverter;
 import io.mailraft.delivery.content.SigningKeySelector.Selection;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.delivery.dns.AddressCheck;
+import io.mailraft.delivery.dns.AuthoritativeLookups;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
@@ -23,7 +29,6 @@ import io.mailraft.harness.Tier;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.dkim.BodyScanner;
 import io.mailraft.mail.dkim.SigningPermission;
-import io.mailraft.mail.dkim.SigningPermission.Scope;
 import io.mailraft.mail.mime.BodyProperties;
 import io.mailraft.mail.mime.UnsendableContentException;
 import io.mailraft.queue.LoneQueue;
@@ -46,7 +51,9 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -75,7 +82,8 @@ class DkimKeysTest {
   private FakeDnsServer dns;
   private SecretsKeyAgreement agreement;
   private SecretStore secrets;
-  private DkimKeys keys;
+  private DomainStore store;
+  private Domains keys;
   private ProvidedKeys provided;
   private DkimKeySelector selector;
 
@@ -90,24 +98,52 @@ class DkimKeysTest {
     SecretsKey key = SecretsKey.open(directory.resolve("secrets.key"));
     agreement = new SecretsKeyAgreement("n1", key, false, queue.entries(), () -> liveNodes);
     secrets = new SecretStore(key, agreement, queue.entries());
-    keys = new DkimKeys(key, agreement, queue.entries(), clock);
+    store = new DomainStore(queue.entries());
+    keys = domains(key);
     provided = new ProvidedKeys(key, agreement, queue.entries(), clock);
     selector =
         new DkimKeySelector(
-            keys, provided, () -> Optional.of("provider.example"), _ -> false, "n1");
-    queue.entries().onChange(DkimKeys.NAMESPACE, selector);
+            keys, provided, provider("provider.example"), _ -> false, _ -> false, "n1");
     DnsResolver resolver =
         new DnsResolver(
             new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
             Runnable::run);
     DkimTasks tasks =
         new DkimTasks(
-            keys, provided, agreement, queue.entries(), resolver, directory.resolve("keys"), clock);
+            keys,
+            provided,
+            agreement,
+            queue.entries(),
+            new DomainVerifier(
+                keys,
+                () -> new AuthoritativeLookups(resolver, new AddressCheck(true, List.of())),
+                _ -> false,
+                queue,
+                clock),
+            directory.resolve("keys"));
     PeriodicTasks runner = new PeriodicTasks();
     opened.push(runner);
     tasks.start(runner);
     // The key-value store needs the format level of this version.
     Await.until(TIMEOUT, "secrets can be stored", () -> agreement.problem().isEmpty());
+  }
+
+  private Domains domains(SecretsKey key) {
+    return new Domains(
+        store,
+        new DkimKeys(key, agreement, store, InstantSource.system()),
+        queue::settings,
+        InstantSource.system());
+  }
+
+  private static CurrentSettings provider(String domain) throws ConfigException {
+    ClusterDocumentSettings settings =
+        ClusterDocumentYaml.parse("dkim: { provider: " + domain + " }", "cluster.yaml");
+    return () -> Optional.of(settings);
+  }
+
+  private List<DkimKey> keysOf(String domain) {
+    return store.named(domain).map(Domain::keys).orElse(List.of());
   }
 
   @AfterAll
@@ -143,7 +179,8 @@ class DkimKeysTest {
             "",
             "",
             body,
-            new SigningPermission(Scope.UNLESS_FORWARDED, domain, "", false, ""),
+            new SigningPermission(
+                SigningPermission.Right.TRUSTED, domain, "", false, false, false, "", ""),
             ids,
             0,
             OptionalLong.empty(),
@@ -171,7 +208,7 @@ class DkimKeysTest {
   }
 
   private String state(String domain, String name) {
-    return keys.of(domain).stream()
+    return keysOf(domain).stream()
         .filter(key -> key.selector().equals(name))
         .map(key -> key.stored().getState() + " " + key.stored().getCheck())
         .findFirst()
@@ -181,7 +218,7 @@ class DkimKeysTest {
   @Test
   void a_generated_key_signs_after_its_record_is_visible_and_rotation_replaces_it()
       throws Exception {
-    DkimKey first = keys.generate("rotated.example", "", KeyAlgorithm.RSA);
+    DkimKey first = keys.generateKey("rotated.example", "", KeyAlgorithm.RSA);
     Await.until(
         TIMEOUT,
         "checked",
@@ -192,8 +229,7 @@ class DkimKeysTest {
     assertThat(select("From: a@other.example\r\n", List.of()).reason())
         .isEqualTo("no key for other.example");
 
-    // The resolver caches the missing record for a minute, so another name proves the check.
-    DkimKey second = keys.generate("seen.example", "s1", KeyAlgorithm.ED25519);
+    DkimKey second = keys.generateKey("seen.example", "s1", KeyAlgorithm.ED25519);
     dns.txt(second.recordName(), second.stored().getRecord().replace("; ", ";"));
     Await.until(
         TIMEOUT, "signs", () -> state("seen.example", "s1").equals("DKIM_KEY_SIGNING visible"));
@@ -201,12 +237,12 @@ class DkimKeysTest {
     assertThat(selected("From: Ada <a@mail.news.seen.example>\r\n"))
         .containsExactly("s1._domainkey.seen.example");
 
-    List<DkimKey> successors = keys.rotate("seen.example");
+    List<DkimKey> successors = keys.rotateKeys(keys.get("seen.example"));
     assertThat(successors).hasSize(1);
-    assertThat(keys.rotate("seen.example").getFirst().selector())
+    assertThat(keys.rotateKeys(keys.get("seen.example")).getFirst().selector())
         .isEqualTo(successors.getFirst().selector());
     assertThat(selected("From: a@seen.example\r\n")).containsExactly("s1._domainkey.seen.example");
-    keys.onChecked(successors.getFirst(), true, "visible");
+    dns.txt(successors.getFirst().recordName(), successors.getFirst().stored().getRecord());
     Await.until(
         TIMEOUT,
         "the successor signs alone",
@@ -214,9 +250,9 @@ class DkimKeysTest {
             selected("From: a@seen.example\r\n")
                 .equals(List.of(successors.getFirst().recordName())));
     assertThat(state("seen.example", "s1")).startsWith("DKIM_KEY_RETIRED");
-    keys.remove("seen.example", "s1");
-    assertThat(keys.of("seen.example")).hasSize(1);
-    assertThatThrownBy(() -> keys.remove("seen.example", "s1"))
+    keys.removeKey("seen.example", "s1");
+    assertThat(keysOf("seen.example")).hasSize(1);
+    assertThatThrownBy(() -> keys.removeKey("seen.example", "s1"))
         .hasMessage("seen.example has no key with the selector s1");
   }
 
@@ -240,10 +276,11 @@ class DkimKeysTest {
         () ->
             selected("From: a@file.example\r\n")
                 .equals(List.of("ed._domainkey.file.example", "old._domainkey.file.example")));
-    assertThat(keys.of("broken.example")).isEmpty();
-    keys.remove("file.example", "old");
+    assertThat(keysOf("broken.example")).isEmpty();
+    keys.removeKey("file.example", "old");
+    Files.setLastModifiedTime(pkcs1, FileTime.from(Instant.now().plusSeconds(60)));
     new KeyFiles(files, keys).importNew();
-    assertThat(keys.of("file.example")).extracting(DkimKey::selector).containsExactly("ed");
+    assertThat(keysOf("file.example")).extracting(DkimKey::selector).containsExactly("ed");
   }
 
   private static void openssl(String... arguments) throws Exception {
@@ -283,12 +320,12 @@ class DkimKeysTest {
     Map<String, String> records = new HashMap<>();
     for (String domain : List.of("shop.example", "relay.example")) {
       keys.importKey(domain, "s1", pem(DkimKeyPair.generate(KeyAlgorithm.RSA)));
-      keys.of(domain).forEach(key -> records.put(key.recordName(), key.stored().getRecord()));
+      keysOf(domain).forEach(key -> records.put(key.recordName(), key.stored().getRecord()));
     }
     ContentConverter converter =
         new SigningContentConverter(
             new DkimKeySelector(
-                keys, provided, () -> Optional.of("relay.example"), _ -> false, "n1"),
+                keys, provided, provider("relay.example"), _ -> false, _ -> false, "n1"),
             ContentWork.UNRECORDED,
             InstantSource.system(),
             new SimpleMeterRegistry());
@@ -348,7 +385,7 @@ class DkimKeysTest {
               Namespace.ofText("secrets-keys", EntryBackup.BACKUP_OMITTED),
               "n2",
               "0123456789abcdef");
-      assertThatThrownBy(() -> keys.generate("refused.example", "", KeyAlgorithm.RSA))
+      assertThatThrownBy(() -> keys.generateKey("refused.example", "", KeyAlgorithm.RSA))
           .hasMessageContaining("node n2 has the secrets key 0123456789abcdef");
     } finally {
       liveNodes = List.of("n1");
@@ -384,11 +421,7 @@ class DkimKeysTest {
     SecretsKey other = SecretsKey.open(directory.resolve("other.key"));
     DkimKeySelector elsewhere =
         new DkimKeySelector(
-            new DkimKeys(other, agreement, queue.entries(), InstantSource.system()),
-            provided,
-            Optional::empty,
-            _ -> false,
-            "n1");
+            domains(other), provided, Optional::empty, _ -> false, _ -> false, "n1");
     assertThatThrownBy(() -> select(elsewhere, "From: a@unreadable.example\r\n", List.of()))
         .isInstanceOfSatisfying(
             UnsendableContentException.class,

@@ -176,7 +176,7 @@ class BackupTest {
       assertThat(run(node, 1, "restore", olderEncrypted, "--passphrase-file", passphrase))
           .contains("was replaced since", "--old-key");
       run(node, 0, "restore", older, "--old-key");
-      assertThat(run(node, 0, "dkim", "list")).contains("example.com", "s1");
+      assertThat(run(node, 0, "domain", "list")).contains("example.com", "s1");
     }
   }
 
@@ -242,7 +242,7 @@ class BackupTest {
       assertThat(run(node, 0, "config", "history")).contains("version 2 of a backup", "pause");
       assertThat(run(node, 0, "config", "get")).contains("blocklistPause: 5h");
       assertThat(run(node, 0, "suppression", "list")).contains("ada@example.net", "asked");
-      assertThat(run(node, 0, "dkim", "list")).contains("example.com", "s1");
+      assertThat(run(node, 0, "domain", "list")).contains("example.com", "s1");
       assertThat(run(node, 0, "account", "list")).contains("shop");
       assertThat(run(node, 0, "status")).contains("maintenance");
       assertThat(run(node, 1, "restore", backup.toString())).contains("already restored");

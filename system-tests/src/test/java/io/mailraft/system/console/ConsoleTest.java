@@ -402,7 +402,7 @@ class ConsoleTest {
   @Test
   void a_node_without_a_call_says_so() {
     page.route(
-        "**/v1/admin/dkim-keys",
+        "**/v1/admin/domains",
         route ->
             route.fulfill(
                 new Route.FulfillOptions()
@@ -410,7 +410,7 @@ class ConsoleTest {
                     .setBody("{\"detail\":\"unknown path; /v1/openapi.json lists all calls\"}")));
     page.navigate(page.url().replaceAll("#.*", "#/domains"));
     assertThat(page.locator("main")).containsText("Not available on this node");
-    page.unroute("**/v1/admin/dkim-keys");
+    page.unroute("**/v1/admin/domains");
   }
 
   @Test

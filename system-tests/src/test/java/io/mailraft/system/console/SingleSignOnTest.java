@@ -89,7 +89,11 @@ class SingleSignOnTest {
           admin
               .call(
                   AccountsGrpc.getAddKeyMethod(),
-                  AddKeyRequest.newBuilder().setAccount("bob").setName("test").build(),
+                  AddKeyRequest.newBuilder()
+                      .setAccount("bob")
+                      .setName("test")
+                      .addRoles(Role.READ)
+                      .build(),
                   ClusterRun.TIMEOUT)
               .getSecret();
     }

@@ -153,11 +153,11 @@ class DkimTest {
         publish(run(0, "dkim", "generate", "checked.example")).entrySet().iterator().next();
     String name = record.getKey();
     // The status is 1 because the domain has no other records.
-    assertThat(run(1, "check", "checked.example"))
+    assertThat(run(1, "domain", "check", "checked.example"))
         .contains(name + " matches the key, and verifies a signature");
 
     dns.forget(name).txt(name, record.getValue().replace("k=rsa", "h=sha1"));
-    assertThat(run(1, "check", "checked.example"))
+    assertThat(run(1, "domain", "check", "checked.example"))
         .contains(name + " has the key, but does not verify a signature", "inappropriate hash");
   }
 
@@ -174,20 +174,19 @@ class DkimTest {
                 .contains("unsigned: no key for shop.example"));
 
     String generated = run(0, "dkim", "generate", "shop.example");
-    assertThat(run(0, "dkim", "list", "shop.example")).contains("waiting");
+    assertThat(run(0, "domain", "show", "shop.example")).contains("waiting");
     Map<String, String> records = publish(generated);
     records.putAll(publish(run(0, "dkim", "generate", "shop.example", "--algorithm", "ed25519")));
     assertThat(records).hasSize(2);
     Await.until(
         TIMEOUT,
         "both keys sign",
-        () ->
-            run(0, "dkim", "list", "shop.example")
-                    .lines()
-                    .filter(l -> l.contains("signing"))
-                    .count()
-                == 2);
-    assertThat(run(0, "dkim", "dns", "shop.example").lines()).hasSize(2);
+        () -> run(0, "domain", "show", "shop.example").matches("(?s).*signing.*signing.*"));
+    assertThat(
+            run(0, "domain", "show", "--zone-file", "shop.example")
+                .lines()
+                .filter(line -> line.contains("._domainkey.")))
+        .hasSize(2);
 
     List<byte[]> messages = new ArrayList<>();
     messages.add(deliver("m2", "a@news.shop.example", "x  y\r\n.\u00fc \r\n\r\n").content());
@@ -204,8 +203,9 @@ class DkimTest {
     assertThat(notification.mailFrom()).isEmpty();
     assertThat(DkimVerifier.errors(records, List.of(notification.content()))).isEmpty();
 
+    assertThat(run(0, "domain", "show", "--zone-file", "shop.example")).endsWith("\n");
     assertThat(run(1, "dkim", "remove", "shop.example", "none")).contains("has no key");
-    assertThat(run(2, "dkim", "generate", "shop example")).contains("invalid domain");
+    assertThat(run(2, "dkim", "generate", "shop example")).contains("is not a domain");
   }
 
   @Test
@@ -213,11 +213,11 @@ class DkimTest {
     run(0, "account", "add", "--generate", "plain");
     run(0, "account", "add", "--generate", "--any-domain", "gateway");
     assertThat(run(0, "account", "add", "--generate", "--domain", "bank.example", "bank"))
-        .contains("lose access to the new domains of bank, or to their DKIM keys: plain.");
+        .contains("can no longer send from bank.example: plain.");
     assertThat(run(0, "account", "show", "gateway")).containsPattern("sender domains +any");
-    assertThat(run(0, "account", "set", "gateway", "--domain", "gateway.example"))
-        .containsPattern("sender domains +gateway.example")
-        .contains("DKIM keys: plain.");
+    assertThat(run(0, "domain", "add", "gateway.example", "--account", "gateway"))
+        .containsPattern("gateway.example +active +gateway")
+        .contains("gateway.example: plain.");
   }
 
   @Test

@@ -90,7 +90,7 @@ class HarmfulSendersTest {
       return client
           .call(
               AccountsGrpc.getAddKeyMethod(),
-              AddKeyRequest.newBuilder().setAccount(name).setName("test").build(),
+              AddKeyRequest.newBuilder().setAccount(name).setName("test").addRoles(role).build(),
               ClusterRun.TIMEOUT)
           .getSecret();
     }
@@ -125,8 +125,8 @@ class HarmfulSendersTest {
 
   @Test
   void an_account_with_a_bad_list_is_suspended_and_gets_a_new_chance() throws Exception {
-    String careless = account("careless", Role.SEND);
-    String careful = account("careful", Role.SEND);
+    String careless = account("careless", Role.MANAGE);
+    String careful = account("careful", Role.MANAGE);
     assertThat(send(careful, "user", 20, "example.net").status()).isEqualTo(202);
     send(careless, "user", 6, "example.net");
     send(careless, "gone", 4, "example.net");
@@ -176,7 +176,7 @@ class HarmfulSendersTest {
 
   @Test
   void queued_and_new_mail_of_an_account_changes_its_zone_and_priority() throws Exception {
-    String key = account("moved", Role.SEND);
+    String key = account("moved", Role.MANAGE);
     String queued = send(key, "user", 5, "slow.example").text("id");
     send(key, "gone", 10, "example.com");
     awaitOutput("prioritized", "message", "show", queued);
@@ -189,13 +189,13 @@ class HarmfulSendersTest {
 
     // A new account with the same name inherits nothing.
     mailraft("account", "remove", "moved");
-    account("moved", Role.SEND);
+    account("moved", Role.MANAGE);
     awaitOutput("its account was removed", "events");
   }
 
   @Test
   void i12_the_content_of_others_needs_the_role_operate_and_is_audited() throws Exception {
-    String owner = account("owner", Role.SEND);
+    String owner = account("owner", Role.MANAGE);
     String id = send(owner, "user", 5, "slow.example").text("id");
     assertThat(get(owner, "/fetch/" + id).body()).contains("Secret");
     String reader = account("reader", Role.READ);

@@ -125,7 +125,7 @@ public class QuotaTest {
                 URI.create("http://127.0.0.1:" + node.http().getPort() + "/send-raw"))
             .timeout(CALL_TIMEOUT)
             .header("Content-Type", "message/rfc822")
-            .header("X-Authenticated-User", "Shop")
+            .header("X-Authenticated-User", "shop")
             .POST(
                 HttpRequest.BodyPublishers.ofString(
                     "From: a@http.example\r\nTo: b@other.example, c@other.example\r\n\r\nbody\r\n"))
@@ -211,7 +211,7 @@ public class QuotaTest {
                 uses(node, "q.example").stream()
                     .anyMatch(use -> use.getUsed() == MESSAGES && use.getLimit() == MESSAGES));
       }
-      assertThat(command(nodes.getLast(), "quota", "SHOP"))
+      assertThat(command(nodes.getLast(), "quota", "shop"))
           .containsPattern("account +shop +recipients/day +20 +20 +20");
       assertThat(command(nodes.getLast(), "quota")).contains("q.example", "messages/hour");
       assertThat(command(nodes.getLast(), "quota", "nobody")).contains("nobody has no quota");

@@ -70,7 +70,8 @@ class SuppressionTest {
   }
 
   private void addAccount(String name, String... options) {
-    List<String> words = new ArrayList<>(List.of("account", "add", name, "--generate"));
+    List<String> words =
+        new ArrayList<>(List.of("account", "add", name, "--generate", "--role", "manage"));
     words.addAll(List.of(options));
     Matcher login = LOGIN.matcher(CommandResult.expect(0, node, words.toArray(String[]::new)));
     assertThat(login.find()).isTrue();

@@ -133,7 +133,10 @@ class UnsubscribeFaultTest {
   }
 
   private static String addAccount(NodeProcess node, String name) throws Exception {
-    Matcher key = KEY.matcher(CommandResult.expect(0, node, "account", "add", name, "--generate"));
+    Matcher key =
+        KEY.matcher(
+            CommandResult.expect(
+                0, node, "account", "add", name, "--generate", "--role", "manage"));
     assertThat(key.find()).isTrue();
     return "Bearer " + key.group(1);
   }

@@ -36,7 +36,7 @@ final class BacktrackingRule {
   static final List<Exemption> EXEMPTIONS =
       List.of(
           new Exemption("api.SocketOwner", "splits the kernel's table of sockets in /proc"),
-          new Exemption("security.dkim.KeyFiles", "lists the operator's directory of keys"),
+          new Exemption("security.domain.KeyFiles", "lists the operator's directory of keys"),
           new Exemption(
               "policy.hook.plugin.PluginFiles", "lists the operator's directory of plugins"),
           new Exemption("ops.CompletionCommand", "reads the program's own help texts"),

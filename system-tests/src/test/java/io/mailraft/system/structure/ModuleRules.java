@@ -81,7 +81,7 @@ final class ModuleRules {
               """
               api.. plugin.. runtime.. config.. router.. mail.. queue queue.control queue.model
               queue.operation queue.replica queue.shard.row queue.submit delivery delivery.engine
-              delivery.reply security security.account security.auth security.dkim
+              delivery.reply security security.account security.auth security.domain
               security.secrets
               """),
           new Imports(
@@ -98,7 +98,7 @@ final class ModuleRules {
               api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
               queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
               queue.submit delivery delivery.dns delivery.reply delivery.tls security
-              security.account security.auth security.secrets policy policy.hook policy.srs
+              security.account security.auth security.domain security.secrets policy policy.hook policy.srs
               policy.suppression ingress ingress.http.server ingress.http.submission
               ingress.http.v1 ingress.http.v1.events ingress.json ingress.smtp ingress.submission
               """),
@@ -110,9 +110,10 @@ final class ModuleRules {
               queue.recovery queue.replica queue.selection queue.shard queue.shard.row
               queue.statistics queue.store queue.submit queue.traffic delivery delivery.dkim
               delivery.dns delivery.engine delivery.reach delivery.reply delivery.route
-              delivery.status delivery.trace security security.account security.auth security.dkim
+              delivery.status delivery.trace security security.account security.auth security.domain
               security.join security.secrets policy policy.hook policy.rewriting policy.script
               policy.srs policy.suppression ingress ingress.http ingress.http.connection
+              ingress.http.resend
               ingress.http.server ingress.http.submission ingress.http.v1 ingress.http.v1.events
               ingress.json ingress.smtp ingress.submission feedback feedback.log feedback.webhook
               """),
@@ -122,9 +123,9 @@ final class ModuleRules {
               api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
               queue.health queue.model queue.operation queue.raft queue.raft.auth queue.raft.host
               queue.raft.member queue.recovery queue.replica queue.shard queue.shard.claim
-              queue.shard.row queue.statistics queue.store queue.submit delivery delivery.content
+              queue.shard.row queue.store queue.submit delivery delivery.content
               delivery.dns delivery.engine delivery.outcome delivery.reach delivery.reply
-              delivery.route delivery.tls security security.account security.auth security.join
+              delivery.route delivery.tls security security.account security.auth security.domain security.join
               security.secrets policy policy.hook policy.hook.plugin policy.http policy.poison
               policy.srs ingress ingress.submission feedback feedback.log feedback.report
               feedback.unsubscribe admin admin.audit admin.check admin.diagnose admin.document

@@ -126,7 +126,7 @@ class ReleasedDataTest {
       cluster.awaitReady(node, ClusterRun.TIMEOUT);
       assertThat(run(node, "config", "get")).contains("blocklistPause: 5h");
       assertThat(run(node, "suppression", "list")).contains("ada@example.net", "asked");
-      assertThat(run(node, "dkim", "list")).contains("example.com", "s1");
+      assertThat(run(node, "domain", "list")).contains("example.com", "s1");
       assertThat(run(node, "account", "list")).contains("shop");
       assertThat(run(node, "secret", "list")).contains("relay");
       assertThat(run(node, "verify-state")).contains("shard-0");

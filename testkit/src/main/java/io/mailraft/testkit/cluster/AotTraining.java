@@ -1,7 +1,7 @@
 package io.mailraft.testkit.cluster;
 
-import io.mailraft.api.admin.DkimKeysGrpc;
-import io.mailraft.api.admin.ListDkimKeysRequest;
+import io.mailraft.api.admin.DomainsGrpc;
+import io.mailraft.api.admin.ListDomainsRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.testkit.PeerCertificate;
@@ -148,10 +148,10 @@ public final class AotTraining {
             try {
               return admin
                       .call(
-                          DkimKeysGrpc.getListDkimKeysMethod(),
-                          ListDkimKeysRequest.getDefaultInstance(),
+                          DomainsGrpc.getListDomainsMethod(),
+                          ListDomainsRequest.getDefaultInstance(),
                           TIMEOUT)
-                      .getKeysCount()
+                      .getDomainsCount()
                   > 0;
             } catch (AdminException e) {
               throw new IllegalStateException("cannot list the DKIM keys of " + node.id(), e);

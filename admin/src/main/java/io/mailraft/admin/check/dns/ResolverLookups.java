@@ -1,10 +1,7 @@
 package io.mailraft.admin.check.dns;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.dns.DnsResolver;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,18 +10,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.xbill.DNS.AAAARecord;
-import org.xbill.DNS.ARecord;
-import org.xbill.DNS.MXRecord;
-import org.xbill.DNS.Name;
-import org.xbill.DNS.PTRRecord;
-import org.xbill.DNS.Record;
-import org.xbill.DNS.TXTRecord;
+import java.util.function.BiFunction;
 import org.xbill.DNS.Type;
 
 /**
- * Lookups of one check with the DNS client of the node. The first lookup of a name does not use the
- * cache of the node, so that a check finds records that were published a moment ago.
+ * Lookups of one check. They use no cache, so that a check finds records that were published a
+ * moment ago.
  *
  * <p>The checked domain decides what is looked up, for example in its SPF record. So the time, the
  * number of lookups and the size of the answers of a check are limited.
@@ -46,7 +37,7 @@ public final class ResolverLookups implements DnsLookups {
   private static final int ANSWER_BYTES_MAX = 2 << 20;
 
   private final AtomicLong answerBytes = new AtomicLong();
-  private final DnsResolver dns;
+  private final BiFunction<String, Integer, CompletableFuture<DnsResolver.Answer>> dns;
   private final Duration checkTimeout;
   private final long deadlineNanoTime;
   private final Map<Question, CompletableFuture<DnsResolver.Answer>> answers =
@@ -54,11 +45,13 @@ public final class ResolverLookups implements DnsLookups {
 
   private record Question(String name, RecordType type) {}
 
-  public ResolverLookups(DnsResolver dns) {
+  public ResolverLookups(BiFunction<String, Integer, CompletableFuture<DnsResolver.Answer>> dns) {
     this(dns, CHECK_TIMEOUT);
   }
 
-  ResolverLookups(DnsResolver dns, Duration checkTimeout) {
+  public ResolverLookups(
+      BiFunction<String, Integer, CompletableFuture<DnsResolver.Answer>> dns,
+      Duration checkTimeout) {
     this.dns = dns;
     this.checkTimeout = checkTimeout;
     this.deadlineNanoTime = System.nanoTime() + checkTimeout.toNanos();
@@ -67,11 +60,7 @@ public final class ResolverLookups implements DnsLookups {
   @Override
   public List<String> lookup(String name, RecordType type) throws DnsFailureException {
     return switch (answer(name, type)) {
-      case DnsResolver.Answer.Found found ->
-          found.records().stream()
-              .sorted(Comparator.comparingInt(ResolverLookups::preference))
-              .map(ResolverLookups::text)
-              .toList();
+      case DnsResolver.Answer.Found found -> DnsResolver.texts(found);
       case DnsResolver.Answer.NoData _, DnsResolver.Answer.NoName _ -> List.of();
       case DnsResolver.Answer.Failed _ ->
           throw new DnsFailureException("the lookup of " + name + " failed");
@@ -109,8 +98,7 @@ public final class ResolverLookups implements DnsLookups {
     try {
       return answers
           .computeIfAbsent(
-              question,
-              _ -> dns.lookupAgain(name, Type.value(type.name())).thenApply(this::counted))
+              question, _ -> dns.apply(name, Type.value(type.name())).thenApply(this::counted))
           .get(timeoutNanos, TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       throw new DnsFailureException(
@@ -126,34 +114,5 @@ public final class ResolverLookups implements DnsLookups {
   private DnsResolver.Answer counted(DnsResolver.Answer answer) {
     answerBytes.addAndGet(DnsResolver.heapBytes(answer));
     return answer;
-  }
-
-  private static int preference(Record record) {
-    return record instanceof MXRecord mx ? mx.getPriority() : 0;
-  }
-
-  private static String text(Record record) {
-    return switch (record) {
-      case ARecord a -> a.getAddress().getHostAddress();
-      case AAAARecord aaaa -> aaaa.getAddress().getHostAddress();
-      case MXRecord mx -> text(mx.getTarget());
-      case PTRRecord ptr -> text(ptr.getTarget());
-      case TXTRecord txt -> text(txt);
-      default -> throw new IllegalArgumentException("unexpected record " + record);
-    };
-  }
-
-  /** Returns a host name; empty for the root, which is the target of a null MX (RFC 7505). */
-  private static String text(Name name) {
-    return name.equals(Name.root) ? "" : AsciiCase.lower(name.toString(true));
-  }
-
-  /** Returns the strings of a record without separators (RFC 7208 3.3). */
-  private static String text(TXTRecord record) {
-    StringBuilder text = new StringBuilder();
-    for (byte[] part : record.getStringsAsByteArrays()) {
-      text.append(new String(part, StandardCharsets.ISO_8859_1));
-    }
-    return text.toString();
   }
 }

@@ -11,13 +11,22 @@ public final class TxtRecord {
    * Returns a record. A long text is split into several strings.
    *
    * @param name name of the record, without a dot at its end
-   * @param text ASCII text without quotes
+   * @param text text, which can come from DNS
    */
   public static String of(String name, String text) {
     StringBuilder record = new StringBuilder(name).append(". TXT");
     for (int from = 0; from < text.length(); from += STRING_CHARS_MAX) {
       int end = Math.min(text.length(), from + STRING_CHARS_MAX);
-      record.append(" \"").append(text, from, end).append('"');
+      record.append(" \"");
+      text.substring(from, end)
+          .chars()
+          .forEach(
+              c ->
+                  record.append(
+                      c < ' ' || c > '~' || c == '"' || c == '\\'
+                          ? "\\%03d".formatted(c)
+                          : Character.toString(c)));
+      record.append('"');
     }
     return record.toString();
   }

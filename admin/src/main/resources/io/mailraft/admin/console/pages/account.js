@@ -31,7 +31,7 @@ export function Account({ route, name }) {
       <dl class="facts">
         ${settings &&
         html`
-          <div><dt>Sender domains</dt><dd><${Text} value=${settings.domains.join(", ") || "any that is not reserved"} /></dd></div>
+          <div><dt>Sender domains</dt><dd><${Text} value=${settings.anyDomain ? "any" : settings.domains.join(", ") || (settings.ownDomainsOnly ? "none" : "all without an owner")} /></dd></div>
           <div><dt>Zone</dt><dd>${settings.ownZone || "by the routing rules"}</dd></div>
           <div><dt>Last used</dt><dd>${settings.lastUsedMillis > 0 ? html`<${Time} at=${settings.lastUsedMillis} />` : "never"}</dd></div>
         `}

@@ -1,10 +1,10 @@
-// Sender domains: checks, DKIM keys and DNS records.
+// Sender domains: owners, checks, DKIM keys and DNS records.
 import { useState } from "preact/hooks";
-import { paths, post, remove } from "../api.js";
+import { paths, post, put, remove } from "../api.js";
 import { useCall } from "../live.js";
 import { useStatistics } from "../report.js";
 import { link, open } from "../router.js";
-import { Choice, CopyButton, DialogButton, Empty, Field, Problem, Result, State, Table, Text, Time, html, useAction, useRole } from "../ui.js";
+import { Choice, CopyButton, DialogButton, Empty, Field, Notices, Problem, Result, State, Table, Text, Time, html, list, useAction, useRole } from "../ui.js";
 
 const ALGORITHMS = [
   ["rsa", "RSA, for all receivers"],
@@ -12,7 +12,16 @@ const ALGORITHMS = [
 ];
 
 export function Domains() {
-  const call = useCall(paths.keys());
+  const [after, setAfter] = useState("");
+  const [notices, setNotices] = useState([]);
+  const call = useCall(paths.domains(after ? { after } : {}));
+  const onAdded = (domain) => {
+    setNotices(domain.notices);
+    call.reload();
+    if (domain.notices.length === 0) {
+      open(link(["domains", domain.name]));
+    }
+  };
   const used = (useStatistics({ by: "domain" }).data?.rows ?? []).map((row) => row.name).filter(Boolean);
   const [name, setName] = useState("");
   const show = (event) => {
@@ -21,30 +30,38 @@ export function Domains() {
   };
   return html`
     <h1>Domains</h1>
+    <p class="actions"><${DomainButton} onDone=${onAdded} /></p>
+    <${Notices} items=${notices} />
     <form class="toolbar" onSubmit=${show}>
       <${Field} label="Sender domain" placeholder="example.com" value=${name} onInput=${setName} required />
-      <button class="primary">Check</button>
+      <button>Check</button>
     </form>
-    <${Result} call=${call}>${(data) => html`<${DomainTable} keys=${data.keys} used=${used} />`}<//>
+    <${Result} call=${call}>${(data) => html`<${DomainTable} domains=${data.domains} used=${after || data.next ? [] : used} />`}<//>
+    ${call.data?.next && html`<p><button type="button" onClick=${() => setAfter(call.data.next)}>Next page</button></p>`}
   `;
 }
 
-/** @param used sender domains of recent mail, which can lack keys */
-function DomainTable({ keys, used }) {
-  const domains = new Map([...used.map((domain) => [domain, []]), ...Map.groupBy(keys, (key) => key.domain)]);
-  if (domains.size === 0) {
-    return html`<${Empty}>No domain has a DKIM key yet. Check a domain to create one.<//>`;
+const owners = (domain) => domain.accounts.join(", ") || (domain.state === "active" ? "the operator" : "none");
+
+/** @param used sender domains of recent mail, which the cluster may not have */
+function DomainTable({ domains, used }) {
+  const others = used.filter((name) => !domains.some((domain) => ("." + name).endsWith("." + domain.name)));
+  const rows = [...domains, ...others.map((name) => ({ name, state: "not added", accounts: [], keys: [] }))];
+  if (rows.length === 0) {
+    return html`<${Empty}>No domains yet. Add one to sign its mail.<//>`;
   }
   return html`
     <${Table} label="Sender domains">
-      <thead><tr><th>Domain</th><th>Keys</th><th>DNS records</th></tr></thead>
+      <thead><tr><th>Domain</th><th>State</th><th>Owners</th><th>Keys</th><th>DKIM records</th></tr></thead>
       <tbody>
-        ${[...domains].map(
-          ([domain, items]) => html`
-            <tr key=${domain}>
-              <th><a href=${link(["domains", domain])}><${Text} value=${domain} /></a></th>
-              <td>${items.length === 0 && "none"}${items.map((key) => html`<span class="item">${key.selector} <${State} value=${key.state} /></span>`)}</td>
-              <td>${[...new Set(items.map((key) => key.record).filter(Boolean))].join(", ")}</td>
+        ${rows.map(
+          (domain) => html`
+            <tr>
+              <th><a href=${link(["domains", domain.name])}><${Text} value=${domain.name} /></a></th>
+              <td><${State} value=${domain.state} /></td>
+              <td><${Text} value=${owners(domain)} /></td>
+              <td>${domain.keys.length === 0 && "none"}${domain.keys.map((key) => html`<span class="item">${key.selector} <${State} value=${key.state} /></span>`)}</td>
+              <td>${[...new Set(domain.keys.map((key) => key.record).filter(Boolean))].join(", ")}</td>
             </tr>
           `,
         )}
@@ -53,25 +70,99 @@ function DomainTable({ keys, used }) {
   `;
 }
 
+/** Changes a domain, or adds one if none is given. */
+function DomainButton({ domain, name = "", onDone }) {
+  const initial = { name: domain?.name ?? name, accounts: domain?.accounts.join(", ") ?? "", returnPathDomain: domain?.returnPathDomain ?? "" };
+  const [edits, setEdits] = useState({});
+  const form = { ...initial, ...edits };
+  const field = (key) => ({ value: form[key], onInput: (value) => setEdits((last) => ({ ...last, [key]: value })) });
+  const request = {
+    name: form.name.trim(),
+    owners: form.accounts === initial.accounts ? undefined : { accounts: list(form.accounts) },
+    returnPathDomain: form.returnPathDomain === initial.returnPathDomain ? undefined : form.returnPathDomain.trim(),
+  };
+  const save = () => (domain ? put(paths.domain(domain.name), request) : post(paths.domains(), request));
+  const title = domain ? "Edit domain" : "Add domain";
+  return (
+    useRole("ADMIN") &&
+    html`
+      <${DialogButton} text=${title} title=${title} submit="Save" tone=${domain ? undefined : "primary"} action=${save} onDone=${onDone}>
+        <${Field} label="Name" hint="It includes its subdomains" ...${field("name")} required disabled=${Boolean(domain)} autofocus />
+        <${Field} label="Owners" hint="Accounts that can send from it; * for all. Open mail of an account that loses it fails" ...${field("accounts")} />
+        <${Field} label="Return path domain" hint="A subdomain for bounces; empty: the default" ...${field("returnPathDomain")} />
+      <//>
+    `
+  );
+}
+
 export function Domain({ name }) {
   const check = useCall(paths.domainCheck(name));
-  const keys = useCall(paths.keys({ domain: name }));
+  const call = useCall(paths.domain(name));
+  const [notices, setNotices] = useState([]);
+  const onChange = (result) => {
+    setNotices(result?.notices ?? []);
+    call.reload();
+    check.reload();
+  };
   return html`
     <p class="back"><a href=${link(["domains"])}>Domains</a></p>
     <h1><${Text} value=${name} /></h1>
     <p class="actions"><a href=${link(["deliverability"], { domain: name })}>Deliverability</a></p>
+    <${Notices} items=${notices} />
+    ${call.error?.status === 404 || call.data?.state === "removed"
+      ? html`<p>The cluster does not have this domain.</p><p class="actions"><${DomainButton} name=${name} onDone=${onChange} /></p>`
+      : html`<${Result} call=${call}>${(domain) => html`<${Details} domain=${domain} onChange=${onChange} />`}<//>`}
     <section aria-labelledby="checks">
       <h2 id="checks">Requirements of receivers</h2>
       ${!check.data && !check.error && html`<p class="muted">The check takes up to 8 seconds.</p>`}
       <${Result} call=${check}>${(data) => html`<${Findings} findings=${data.checks} />`}<//>
-      <p><button type="button" onClick=${check.reload}>Check again</button></p>
-    </section>
-    <section aria-labelledby="keys">
-      <h2 id="keys">DKIM keys</h2>
-      <${Result} call=${keys}>${(data) => html`<${Keys} domain=${name} keys=${data.keys} onChange=${keys.reload} />`}<//>
+      <p><button type="button" onClick=${() => onChange()}>Check again</button></p>
     </section>
   `;
 }
+
+const Details = ({ domain, onChange }) => html`
+  <dl class="facts">
+    <div><dt>State</dt><dd><${State} value=${domain.state} /></dd></div>
+    <div><dt>Owners</dt><dd><${Text} value=${owners(domain)} /></dd></div>
+    <div><dt>Return paths</dt><dd>${domain.returnPathDomain || "default"}${domain.returnPathDomain && !domain.returnPathInUse && " (waits for its records)"}</dd></div>
+  </dl>
+  <${Notices} items=${domain.notices} />
+  ${useRole("ADMIN") &&
+  html`
+    <p class="actions">
+      ${domain.state !== "pending" && html`<${DomainButton} domain=${domain} onDone=${onChange} />`}
+      <${DialogButton} text="Remove domain" title="Remove domain" submit="Remove" destructive action=${() => remove(paths.domain(domain.name))} onDone=${onChange}>
+        <p>Its DKIM keys are deleted, and no account can send from it. Its open mail leaves unsigned.</p>
+      <//>
+    </p>
+  `}
+  <section aria-labelledby="records">
+    <h2 id="records">DNS records</h2>
+    <ul class="findings records">
+      ${domain.records.map(
+        (record) => html`
+          <li>
+            <${State} value=${record.status} />
+            <div>
+              <p><b>${record.purpose}</b> ${record.type}${record.priority > 0 && `, priority ${record.priority}`}</p>
+              <p class="record"><code>${record.name}</code> <${CopyButton} text=${record.name} label=${`Copy the name ${record.name}`} /></p>
+              <p class="record"><code><${Text} value=${record.value} /></code> <${CopyButton} text=${record.value} label=${`Copy the value for ${record.name}`} /></p>
+            </div>
+          </li>
+        `,
+      )}
+    </ul>
+    <p>All records as a zone file: <${CopyButton} text=${domain.zoneFile} label="Copy the zone file" /></p>
+  </section>
+  ${domain.state !== "pending" &&
+  html`
+    <section aria-labelledby="keys">
+      <h2 id="keys">DKIM keys</h2>
+      <${Keys} domain=${domain.name} keys=${domain.keys} onChange=${onChange} />
+    </section>
+  `}
+`;
 
 const ORDER = ["fail", "warn", "pass"];
 
@@ -108,8 +199,6 @@ function Keys({ domain, keys, onChange }) {
         <article class="key" key=${key.selector}>
           <h3>${key.selector} <span class="muted">${key.algorithm}</span> <${State} value=${key.state} /></h3>
           <dl class="facts">
-            <div><dt>Name</dt><dd class="record"><code>${key.recordName}</code> <${CopyButton} text=${key.recordName} label=${`Copy the record name of ${key.selector}`} /></dd></div>
-            <div><dt>TXT record</dt><dd class="record"><code>${key.recordText}</code> <${CopyButton} text=${key.recordText} label=${`Copy the record text of ${key.selector}`} /></dd></div>
             <div><dt>Last check</dt><dd><${Text} value=${key.record || "not checked yet"} /></dd></div>
             <div><dt>Created</dt><dd><${Time} at=${key.createdMillis} /></dd></div>
           </dl>

@@ -39,7 +39,7 @@ class ResolverLookupsTest {
 
   @Test
   void further_lookups_fail_at_the_limit() throws Exception {
-    ResolverLookups lookups = new ResolverLookups(resolver, Duration.ofMinutes(1));
+    ResolverLookups lookups = new ResolverLookups(resolver::lookupAgain, Duration.ofMinutes(1));
     for (int i = 1; i < ResolverLookups.LOOKUPS_MAX; i++) {
       assertThat(lookups.lookup("h" + i + ".example.com", RecordType.A)).isEmpty();
     }
@@ -54,7 +54,7 @@ class ResolverLookupsTest {
   @Test
   void lookups_fail_after_the_timeout_of_the_check() throws Exception {
     server.silent("silent.example.com");
-    ResolverLookups lookups = new ResolverLookups(resolver, Duration.ofMillis(100));
+    ResolverLookups lookups = new ResolverLookups(resolver::lookupAgain, Duration.ofMillis(100));
     assertThatThrownBy(() -> lookups.lookup("silent.example.com", RecordType.A))
         .isInstanceOf(DnsFailureException.class);
     assertThatThrownBy(() -> lookups.lookup("mail.example.com", RecordType.A))
@@ -65,7 +65,7 @@ class ResolverLookupsTest {
 
   @Test
   void i13_further_lookups_fail_after_very_large_answers() throws Exception {
-    ResolverLookups lookups = new ResolverLookups(resolver, Duration.ofMinutes(1));
+    ResolverLookups lookups = new ResolverLookups(resolver::lookupAgain, Duration.ofMinutes(1));
     // 31 answers need a little more than 2 MiB.
     for (int i = 0; i < 31; i++) {
       server.txt(i + ".example.com", "x".repeat(60_000));

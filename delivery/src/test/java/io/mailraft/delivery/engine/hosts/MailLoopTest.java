@@ -118,8 +118,7 @@ class MailLoopTest {
       dns.address("b.example", OTHER);
       assertThat(deliver(rig, "to.example").reply())
           .isEqualTo(
-              "554 5.4.6 Host a.example [127.0.0.11] is in a refused network"
-                  + " (delivery.refusedNetworks 127.0.0.11/32)");
+              "554 5.4.6 Host a.example is in a refused network" + " (delivery.refusedNetworks)");
       assertThat(deliver(rig, "[192.0.2.1]")).isInstanceOf(Outcome.Bounced.class);
       assertThat(deliver(rig, "both.example")).isInstanceOf(Outcome.Delivered.class);
     }

@@ -203,7 +203,7 @@ final class EmailEndpoints {
 
   void update(HttpCall exchange) throws IOException, QueueException {
     RequestPreconditions.json(exchange, context);
-    MessageId id = changeable(exchange);
+    MessageId id = changeable(exchange, "reschedule");
     Instant sendAt = scheduledAt(exchange);
     Results results = new Results();
     access
@@ -259,9 +259,10 @@ final class EmailEndpoints {
     }
   }
 
-  private MessageId changeable(HttpCall exchange) throws IOException, QueueException {
+  private MessageId changeable(HttpCall exchange, String action)
+      throws IOException, QueueException {
     MessageId id = id(exchange);
-    if (!access.canChange(exchange, id)) {
+    if (!access.canChange(exchange, id, action)) {
       throw QueueAccess.notFound(id.toString());
     }
     return id;
@@ -361,7 +362,7 @@ final class EmailEndpoints {
   }
 
   void cancel(HttpCall exchange) throws IOException, QueueException {
-    MessageId id = changeable(exchange);
+    MessageId id = changeable(exchange, "cancel");
     Results results = new Results();
     access
         .operations(exchange)

@@ -44,7 +44,7 @@ public final class ResendApi {
           .build(service(AccessRight.SEND, batch))
           .route()
           .get(path + "/{id}")
-          .build(service(AccessRight.READ, emails::get))
+          .build(shared.statusService(emails::get, ResendErrors.FORMAT))
           .route()
           .patch(path + "/{id}")
           .build(service(AccessRight.OPERATE, emails::update))

@@ -19,7 +19,9 @@ public final class ResendErrors implements ErrorFormat {
   public static boolean covers(String path) {
     // Some libraries double the slash after the base URL.
     String single = CharMatcher.is('/').collapseFrom(path + "/", '/');
-    return single.startsWith("/emails/") || single.startsWith("/resend/");
+    return single.startsWith("/emails/")
+        || single.startsWith("/domains/")
+        || single.startsWith("/resend/");
   }
 
   @Override

@@ -63,7 +63,7 @@ public record HttpSubmissionContext(
   public SenderRights rights(HttpCall exchange) {
     return exchange
         .account()
-        .map(account -> SenderRights.of(account, reserved))
+        .map(account -> SenderRights.of(account, exchange::isLoginValid, reserved))
         .orElseGet(
             () ->
                 SenderRights.withoutAccount(

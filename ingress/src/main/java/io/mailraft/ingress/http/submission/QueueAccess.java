@@ -36,8 +36,9 @@ import java.util.function.BooleanSupplier;
  * Access of HTTP clients to the queue. Each client sees only the messages that its rights cover;
  * all others look like unknown messages. Calls must not access the queue in any other way.
  *
- * <p>An account can read and change its own messages. The rights {@code read} and {@code operate}
- * extend this to all messages. A client without an account has the rights of {@code
+ * <p>With the right {@code send}, an account reads the state of the submissions of its API key.
+ * With {@code manage}, it can read and change all its messages. The rights {@code read} and {@code
+ * operate} extend this to all messages. A client without an account has the rights of {@code
  * http.anonymous}, for messages without an owner.
  */
 public final class QueueAccess {
@@ -48,13 +49,19 @@ public final class QueueAccess {
   private final HttpConfig listener;
   private final BooleanSupplier accounts;
   private final CursorCipher cursors;
+  private final SuppressionAccess.Audit audit;
   private final LongReads longReads = new LongReads();
 
   /**
    * @param listener settings with the rights of clients without an account
    * @param accounts returns whether a users file is set, or a hook checks logins
    */
-  public QueueAccess(QueueMessages queue, HttpConfig listener, BooleanSupplier accounts) {
+  public QueueAccess(
+      QueueMessages queue,
+      HttpConfig listener,
+      BooleanSupplier accounts,
+      SuppressionAccess.Audit audit) {
+    this.audit = audit;
     this.queue = queue;
     this.listener = listener;
     this.accounts = accounts;
@@ -70,12 +77,8 @@ public final class QueueAccess {
     Optional<Account> account = exchange.account();
     if (account.isPresent()
         && !has(account.get(), right)
-        && (right == AccessRight.SEND || !has(account.get(), AccessRight.SEND))) {
-      throw forbidden(
-          "account "
-              + account.get().name()
-              + " does not have the right "
-              + right.name().toLowerCase(Locale.ROOT));
+        && !has(account.get(), AccessRight.MANAGE)) {
+      throw lacksRole(account.get(), right == AccessRight.SEND ? right : AccessRight.MANAGE);
     }
     if (exchange.account().isEmpty() && !AnonymousRights.of(listener, exchange).contains(right)) {
       String word = right.name().toLowerCase(Locale.ROOT);
@@ -85,8 +88,30 @@ public final class QueueAccess {
               + (listener.anonymous().contains(right) ? " beyond loopback and behind proxies" : "")
               + "; authenticate, or add "
               + word
-              + " to http.anonymous");
+              + " to http.anonymous"
+              + (listener.anonymousBeyondLoopback() || listener.anonymous().contains(right)
+                  ? ""
+                  : " or http.loopbackRights"));
     }
+  }
+
+  /**
+   * Checks that a client can read the state of single messages, at least of its own submissions.
+   */
+  void checkStatus(HttpCall exchange) throws ApiException {
+    if (exchange.account().filter(account -> has(account, AccessRight.SEND)).isEmpty()) {
+      check(exchange, AccessRight.READ);
+    }
+  }
+
+  /** Returns the error for a login without a role. */
+  public static ApiException lacksRole(Account account, AccessRight right) {
+    return forbidden(
+        account.keyId().map(id -> "API key " + id + " of ").orElse("")
+            + "account "
+            + account.name()
+            + " does not have the role "
+            + right.name().toLowerCase(Locale.ROOT));
   }
 
   ReplicaFreshness freshness() {
@@ -217,8 +242,7 @@ public final class QueueAccess {
    * @throws ApiException if the message is not the account's own, and the account lacks the right
    *     {@code operate}
    */
-  public void beginContentRead(
-      HttpCall exchange, OpenMessage message, SuppressionAccess.Audit audit) throws ApiException {
+  public void beginContentRead(HttpCall exchange, OpenMessage message) throws ApiException {
     Optional<Account> nonOwner = nonOwner(exchange, message);
     if (nonOwner.isPresent()) {
       if (!has(nonOwner.get(), AccessRight.OPERATE)) {
@@ -229,13 +253,19 @@ public final class QueueAccess {
           exchange.client().getHostAddress(),
           "read content",
           message.id().toString());
+    } else if (!mayReadContent(exchange, message)) {
+      throw lacksRole(exchange.account().orElseThrow(), AccessRight.MANAGE);
     }
   }
 
   /** Returns whether {@link #beginContentRead} would succeed. */
   public boolean mayReadContent(HttpCall exchange, OpenMessage message) {
-    return nonOwner(exchange, message)
-        .map(account -> has(account, AccessRight.OPERATE))
+    return exchange
+        .account()
+        .map(
+            account ->
+                has(account, AccessRight.OPERATE)
+                    || (has(account, AccessRight.MANAGE) && nonOwner(exchange, message).isEmpty()))
         .orElse(true);
   }
 
@@ -277,13 +307,15 @@ public final class QueueAccess {
 
   /**
    * Returns a view of the queue with the messages that the client may change. Waits until this node
-   * has the current state of one of them.
+   * has the current state of one of them. If this message is not the client's own, the audit log
+   * records the request.
    *
    * @param id message that the client wants to change
+   * @param action name of the change in the audit log
    * @throws ApiException if the client may read that message, but not change it
    * @throws QueueException if the shard of that message has no majority
    */
-  public QueueBrowser operable(HttpCall exchange, MessageId id)
+  public QueueBrowser operable(HttpCall exchange, MessageId id, String action)
       throws ApiException, QueueException {
     freshness().catchUpShardOf(id);
     Optional<Account> account = exchange.account();
@@ -293,6 +325,15 @@ public final class QueueAccess {
         && !queue.browser(OwnerFilter.of(account.get().id())).exists(id)
         && queue.browser().exists(id)) {
       throw lacks(account.get(), AccessRight.OPERATE);
+    }
+    // Before the change, because a failed call can change a part.
+    if (account.filter(known -> has(known, AccessRight.OPERATE)).isPresent()
+        && queue
+            .history()
+            .message(id)
+            .filter(message -> !OwnerFilter.of(account.get().id()).includes(message.envelope()))
+            .isPresent()) {
+      audit.add(account.get().name(), exchange.client().getHostAddress(), action, "message " + id);
     }
     return queue.browser(filter(exchange, AccessRight.OPERATE));
   }
@@ -307,8 +348,9 @@ public final class QueueAccess {
    *
    * @throws ApiException if the client may read that message, but not change it
    */
-  public boolean canChange(HttpCall exchange, MessageId id) throws ApiException, QueueException {
-    var _ = operable(exchange, id);
+  public boolean canChange(HttpCall exchange, MessageId id, String action)
+      throws ApiException, QueueException {
+    var _ = operable(exchange, id, action);
     return queue.history(filter(exchange, AccessRight.OPERATE)).message(id).isPresent();
   }
 
@@ -318,10 +360,10 @@ public final class QueueAccess {
    * @param id message that the client wants to change, if its id is valid
    * @throws ApiException if the client may read that message, but not change it
    */
-  public MessageHistory changeable(HttpCall exchange, Optional<MessageId> id)
+  public MessageHistory changeable(HttpCall exchange, Optional<MessageId> id, String action)
       throws ApiException, QueueException {
     if (id.isPresent()) {
-      var _ = operable(exchange, id.get());
+      var _ = operable(exchange, id.get(), action);
     }
     return queue.history(filter(exchange, AccessRight.OPERATE));
   }
@@ -332,11 +374,21 @@ public final class QueueAccess {
   }
 
   private OwnerFilter filter(HttpCall exchange, AccessRight right) throws ApiException {
-    check(exchange, right);
+    if (right == AccessRight.READ) {
+      checkStatus(exchange);
+    } else {
+      check(exchange, right);
+    }
     return exchange
         .account()
-        .map(account -> has(account, right) ? OwnerFilter.ALL : OwnerFilter.of(account.id()))
+        .map(account -> has(account, right) ? OwnerFilter.ALL : ownMessages(account))
         .orElse(OwnerFilter.WITHOUT_OWNER);
+  }
+
+  private static OwnerFilter ownMessages(Account account) {
+    return has(account, AccessRight.MANAGE)
+        ? OwnerFilter.of(account.id())
+        : OwnerFilter.of(account.id(), account.keyId().orElse(""));
   }
 
   private static boolean has(Account account, AccessRight right) {

@@ -37,6 +37,16 @@ public record SubmissionEndpoints(
    * @param right right that a client needs for the call
    */
   public HttpService service(AccessRight right, BlockingCalls.Call call, ErrorFormat errors) {
+    return checked(right, exchange -> access.check(exchange, right), call, errors);
+  }
+
+  /** Like {@link #service} with the right to read, but also for API keys that can only send. */
+  public HttpService statusService(BlockingCalls.Call call, ErrorFormat errors) {
+    return checked(AccessRight.READ, access::checkStatus, call, errors);
+  }
+
+  private HttpService checked(
+      AccessRight right, BlockingCalls.Call check, BlockingCalls.Call call, ErrorFormat errors) {
     return calls.service(
         exchange -> {
           if (!open.getAsBoolean()) {
@@ -46,7 +56,7 @@ public record SubmissionEndpoints(
                 "this node is starting; try again later",
                 Optional.of(START_WAIT));
           }
-          access.check(exchange, right);
+          check.serve(exchange);
           if (right == AccessRight.OPERATE) {
             access.freshness().catchUp();
             exchange.beforeSuccess(access.changes()::awaitAllNodes);

@@ -8,6 +8,8 @@ import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.Role;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;
@@ -25,7 +27,11 @@ import java.util.Optional;
 
 /** Calls below /v1/keys, with which an account manages its API keys. */
 public final class KeyEndpoints {
-  private static final List<Role> ROLES = List.of(Role.SEND, Role.READ, Role.OPERATE, Role.ADMIN);
+  private static final List<Role> ROLES =
+      List.of(Role.SEND, Role.MANAGE, Role.READ, Role.OPERATE, Role.ADMIN);
+
+  private static final String KEEP = "keepCreated";
+  private static final int LIST_MAX = 50;
 
   private final SelfService calls;
   private final OwnKeys keys;
@@ -41,7 +47,10 @@ public final class KeyEndpoints {
     server.route().get("/v1/keys").build(calls.reading(endpoints::list));
     server.route().post("/v1/keys").build(calls.changing(endpoints::add));
     server.route().patch("/v1/keys/{id}").build(calls.changing(endpoints::change));
-    server.route().delete("/v1/keys/{id}").build(calls.changing(endpoints::remove));
+    server
+        .route()
+        .delete("/v1/keys/{id}")
+        .build(calls.changing(endpoints::remove, ProblemDetails.FORMAT, KEEP));
   }
 
   private void list(HttpCall exchange, Account account) throws IOException, AccountException {
@@ -67,13 +76,26 @@ public final class KeyEndpoints {
 
   private void remove(HttpCall exchange, Account account)
       throws IOException, QueueException, AccountException {
-    keys.remove(account, exchange.path("id"));
-    calls.audit(exchange, account, "remove own key", "key " + exchange.path("id"));
-    exchange.json(HttpStatus.OK, Json.of(Map.of("removed", 1)));
+    String text = QueryParameters.of(exchange, KEEP).text(KEEP).orElse("false");
+    if (!List.of("true", "false").contains(text)) {
+      throw QueryParameters.invalid(KEEP, "must be true or false");
+    }
+    boolean keep = Boolean.parseBoolean(text);
+    List<String> created = keys.remove(account, exchange.path("id"), keep);
+    calls.audit(
+        exchange,
+        account,
+        "remove own key",
+        "key "
+            + exchange.path("id")
+            + (keep || created.isEmpty() ? "" : " with " + String.join(", ", created)));
+    exchange.json(
+        HttpStatus.OK, Json.of(Map.of("removed", 1, keep ? "kept" : "alsoRemoved", created)));
   }
 
   private OwnKeys.Values values(HttpCall exchange) throws IOException {
-    SelfService.Fields fields = calls.body(exchange, "name", "roles", "until", "priority");
+    SelfService.Fields fields =
+        calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks");
     Optional<List<Role>> roles = fields.list("roles", ROLES.size(), KeyEndpoints::role);
     if (roles.filter(List::isEmpty).isPresent()) {
       throw InputException.field("roles", "must have at least one role");
@@ -82,7 +104,9 @@ public final class KeyEndpoints {
         fields.value("name", name -> name),
         roles,
         fields.value("until", KeyEndpoints::millis),
-        fields.value("priority", Priority::parse));
+        fields.value("priority", Priority::parse),
+        fields.list("domains", LIST_MAX, DomainName::ofSenders),
+        fields.list("networks", LIST_MAX, network -> Cidr.parse(network).toString()));
   }
 
   private static Role role(String text) {
@@ -92,7 +116,7 @@ public final class KeyEndpoints {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "unknown role; expected send, read, operate or admin"));
+                    "unknown role; expected send, manage, read, operate or admin"));
   }
 
   private static String name(Role role) {
@@ -119,6 +143,12 @@ public final class KeyEndpoints {
     ObjectNode json = Json.object().put("id", key.getId()).put("name", key.getName());
     ArrayNode roles = json.putArray("roles");
     key.getRolesList().forEach(role -> roles.add(name(role)));
+    key.getDomainsList().forEach(json.putArray("domains")::add);
+    key.getNetworksList().forEach(json.putArray("networks")::add);
+    key.getHasCreatedList().forEach(json.putArray("hasCreated")::add);
+    if (key.getCreatedByCount() > 0) {
+      json.put("createdBy", key.getCreatedByList().getLast());
+    }
     if (!key.getPriority().isEmpty()) {
       json.put("priority", key.getPriority());
     }
@@ -128,7 +158,7 @@ public final class KeyEndpoints {
     return json;
   }
 
-  private static void time(ObjectNode json, String name, long millis) {
+  static void time(ObjectNode json, String name, long millis) {
     if (millis > 0) {
       json.put(name, Instant.ofEpochMilli(millis).toString());
     }

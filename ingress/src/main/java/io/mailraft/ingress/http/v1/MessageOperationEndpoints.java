@@ -53,7 +53,7 @@ public final class MessageOperationEndpoints {
 
   void cancel(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
-    MessageId id = find(exchange);
+    MessageId id = find(exchange, "cancel");
     Tally tally = new Tally(EnumSet.of(Result.DONE));
     access
         .operations(exchange)
@@ -68,7 +68,7 @@ public final class MessageOperationEndpoints {
   void reschedule(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
     RequestPreconditions.json(exchange, context);
-    MessageId id = find(exchange);
+    MessageId id = find(exchange, "reschedule");
     Instant sendAt = sendAt(exchange);
     Tally tally = new Tally(EnumSet.of(Result.DONE));
     access
@@ -79,7 +79,7 @@ public final class MessageOperationEndpoints {
 
   void retry(HttpCall exchange) throws IOException, QueueException {
     QueryParameters.of(exchange);
-    MessageId id = find(exchange);
+    MessageId id = find(exchange, "retry");
     access.checkRetry(exchange, id, 0, context.clock().instant());
     // A delivery that is being sent already needs no change.
     Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
@@ -135,10 +135,10 @@ public final class MessageOperationEndpoints {
     return ApiClient.of(exchange, context.trusted()).describe();
   }
 
-  private MessageId find(HttpCall exchange) throws ApiException, QueueException {
+  private MessageId find(HttpCall exchange, String action) throws ApiException, QueueException {
     String text = exchange.path("id");
     Optional<MessageId> id = parse(text);
-    if (id.isEmpty() || !access.canChange(exchange, id.get())) {
+    if (id.isEmpty() || !access.canChange(exchange, id.get(), action)) {
       throw QueueAccess.notFound(text);
     }
     return id.get();

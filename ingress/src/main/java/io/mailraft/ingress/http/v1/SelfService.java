@@ -7,7 +7,9 @@ import com.linecorp.armeria.server.HttpService;
 import io.mailraft.config.hook.SelfServiceLimits;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.ErrorFormat;
 import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
@@ -34,7 +36,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Common parts of the calls with which an account manages its own API keys and webhooks.
+ * Common parts of the calls with which an account manages its own API keys, domains and webhooks.
  * Thread-safe.
  */
 public final class SelfService {
@@ -78,7 +80,12 @@ public final class SelfService {
 
   /** Returns the service of a call that only reads. */
   public HttpService reading(Call call) {
-    return service(AccessRight.READ, call);
+    return reading(call, ProblemDetails.FORMAT);
+  }
+
+  /** Like {@link #reading(Call)}, with another format of errors. */
+  public HttpService reading(Call call, ErrorFormat errors, String... parameters) {
+    return service(AccessRight.READ, call, errors, parameters);
   }
 
   /**
@@ -86,15 +93,26 @@ public final class SelfService {
    * limited.
    */
   public HttpService changing(Call call) {
+    return changing(call, ProblemDetails.FORMAT);
+  }
+
+  /**
+   * Like {@link #changing(Call)}, with another format of errors, and the names of its query
+   * parameters.
+   */
+  public HttpService changing(Call call, ErrorFormat errors, String... parameters) {
     return service(
         AccessRight.OPERATE,
         (exchange, account) -> {
           countChange(account);
           call.serve(exchange, account);
-        });
+        },
+        errors,
+        parameters);
   }
 
-  private HttpService service(AccessRight right, Call call) {
+  private HttpService service(
+      AccessRight right, Call call, ErrorFormat errors, String... parameters) {
     return shared.service(
         right,
         exchange -> {
@@ -107,15 +125,18 @@ public final class SelfService {
                           new ApiException(
                               HttpStatus.FORBIDDEN,
                               "Forbidden",
-                              "only accounts of the cluster have API keys and webhooks; authenticate as such an account"));
-          QueryParameters.of(exchange);
+                              "only accounts of the cluster have API keys, domains and webhooks; authenticate as such an account"));
+          if (!account.has(AccessRight.MANAGE)) {
+            throw QueueAccess.lacksRole(account, AccessRight.MANAGE);
+          }
+          QueryParameters.of(exchange, parameters);
           try {
             call.serve(exchange, account);
           } catch (AccountException e) {
             throw error(e);
           }
         },
-        ProblemDetails.FORMAT);
+        errors);
   }
 
   private static ApiException error(AccountException cause) {
@@ -126,7 +147,8 @@ public final class SelfService {
               new ApiException(HttpStatus.BAD_REQUEST, Fault.INVALID_FIELD.code(), message);
           case FORBIDDEN -> new ApiException(HttpStatus.FORBIDDEN, "Forbidden", message);
           case UNKNOWN -> new ApiException(HttpStatus.NOT_FOUND, "NotFound", message);
-          case EXISTS, LIMIT -> new ApiException(HttpStatus.CONFLICT, "LimitReached", message);
+          case EXISTS -> new ApiException(HttpStatus.CONFLICT, "Exists", message);
+          case LIMIT -> new ApiException(HttpStatus.CONFLICT, "LimitReached", message);
         };
     error.initCause(cause);
     return error;
@@ -139,13 +161,18 @@ public final class SelfService {
           "TooManyRequests",
           "an account can make "
               + CHANGES_MAX
-              + " changes of keys and webhooks in a minute; try again later",
+              + " changes of keys, domains and webhooks in a minute; try again later",
           Optional.of(WINDOW));
     }
   }
 
   AccountStore accounts() {
     return accounts;
+  }
+
+  /** See {@link OwnKeys#lineage}. Fails if the key was removed while the request was read. */
+  public List<String> lineage(Account caller) throws AccountException {
+    return new OwnKeys(accounts).lineage(caller);
   }
 
   /** Returns the limits of the operator. */
@@ -159,7 +186,7 @@ public final class SelfService {
         account.name(),
         exchange.client().getHostAddress(),
         action,
-        target + OwnKeys.keyId(account).map(id -> ", by key " + id).orElse(""));
+        target + account.keyId().map(id -> ", by key " + id).orElse(""));
   }
 
   /**

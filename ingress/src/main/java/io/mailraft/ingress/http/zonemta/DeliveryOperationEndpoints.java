@@ -31,7 +31,7 @@ final class DeliveryOperationEndpoints {
   }
 
   void cancel(HttpCall exchange) throws IOException, QueueException {
-    OpenMessage message = MessageLookup.findForOperation(exchange, access);
+    OpenMessage message = MessageLookup.findForOperation(exchange, access, "cancel");
     String reason = "cancelled by " + ApiClient.of(exchange, trusted).describe();
     Result result = access.operations(exchange).cancel(message.id(), seq(exchange), reason);
     if (result == Result.PENDING || result == Result.SUPERSEDED) {
@@ -46,7 +46,7 @@ final class DeliveryOperationEndpoints {
 
   /** Retries a delivery. As in ZoneMTA, a scheduled one is sent now, too. */
   void sendNow(HttpCall exchange) throws IOException, QueueException {
-    MessageId id = MessageLookup.findForOperation(exchange, access).id();
+    MessageId id = MessageLookup.findForOperation(exchange, access, "retry").id();
     String client = ApiClient.of(exchange, trusted).describe();
     access.checkRetry(exchange, id, seq(exchange), clock.instant());
     MessageOperations operations = access.operations(exchange);

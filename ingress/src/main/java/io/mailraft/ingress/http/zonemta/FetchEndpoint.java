@@ -4,7 +4,6 @@ import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.QueueBrowser;
@@ -18,10 +17,8 @@ final class FetchEndpoint implements BlockingCalls.Call {
   private static final MediaType RFC822 = MediaType.create("message", "rfc822");
 
   private final QueueAccess access;
-  private final SuppressionAccess.Audit audit;
 
-  FetchEndpoint(QueueAccess access, SuppressionAccess.Audit audit) {
-    this.audit = audit;
+  FetchEndpoint(QueueAccess access) {
     this.access = access;
   }
 
@@ -29,7 +26,7 @@ final class FetchEndpoint implements BlockingCalls.Call {
   public void serve(HttpCall exchange) throws IOException, QueueException {
     QueueBrowser browser = access.browser(exchange);
     OpenMessage message = MessageLookup.find(exchange, browser);
-    access.beginContentRead(exchange, message, audit);
+    access.beginContentRead(exchange, message);
     boolean bodyOnly = exchange.query("body").filter("yes"::equalsIgnoreCase).isPresent();
     long skip = bodyOnly ? StoredHeader.length(browser.content(message.id())) : 0;
     MessageContent content = browser.content(message.id());

@@ -8,7 +8,6 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
-import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageOwner;
@@ -30,10 +29,8 @@ final class MessageEndpoint implements BlockingCalls.Call {
 
   private final QueueAccess access;
   private final HeapBudget budget;
-  private final SuppressionAccess.Audit audit;
 
-  MessageEndpoint(QueueAccess access, HeapBudget budget, SuppressionAccess.Audit audit) {
-    this.audit = audit;
+  MessageEndpoint(QueueAccess access, HeapBudget budget) {
     this.access = access;
     this.budget = budget;
   }
@@ -47,7 +44,7 @@ final class MessageEndpoint implements BlockingCalls.Call {
       respond(exchange, message, new StoredHeader(HeaderFields.parse(new byte[0]), bytes), browser);
       return;
     }
-    access.beginContentRead(exchange, message, audit);
+    access.beginContentRead(exchange, message);
     try (HeapReservation heap = budget.share(exchange.clientName())) {
       respond(exchange, message, StoredHeader.read(browser.content(message.id()), heap), browser);
     }

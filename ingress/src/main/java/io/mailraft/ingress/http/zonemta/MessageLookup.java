@@ -28,9 +28,9 @@ final class MessageLookup {
    *
    * @throws ApiException if there is no such message, or the client may not change it
    */
-  static OpenMessage findForOperation(HttpCall exchange, QueueAccess access)
+  static OpenMessage findForOperation(HttpCall exchange, QueueAccess access, String action)
       throws ApiException, QueueException {
-    return find(exchange, access.operable(exchange, id(exchange)));
+    return find(exchange, access.operable(exchange, id(exchange), action));
   }
 
   private static MessageId id(HttpCall exchange) throws ApiException {

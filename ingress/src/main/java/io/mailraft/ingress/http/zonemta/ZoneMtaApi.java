@@ -29,10 +29,7 @@ public final class ZoneMtaApi {
    * @param router current routing rules and zones
    */
   public ZoneMtaApi(
-      SubmissionEndpoints shared,
-      Supplier<Router> router,
-      SuppressionAccess suppressions,
-      SuppressionAccess.Audit audit) {
+      SubmissionEndpoints shared, Supplier<Router> router, SuppressionAccess suppressions) {
     this.shared = shared;
     HttpSubmissionContext context = shared.context();
     QueueAccess access = shared.access();
@@ -41,8 +38,8 @@ public final class ZoneMtaApi {
     this.sendRaw = new SendRawEndpoint(context);
     this.counters = new CounterEndpoints(access, zones, context.clock());
     this.queued = new QueuedEndpoint(access, zones);
-    this.message = new MessageEndpoint(access, context.heap(), audit);
-    this.fetch = new FetchEndpoint(access, audit);
+    this.message = new MessageEndpoint(access, context.heap());
+    this.fetch = new FetchEndpoint(access);
     this.suppressions = new SuppressionListEndpoints(context, shared.spools(), suppressions);
     this.operations = new DeliveryOperationEndpoints(access, context.trusted(), context.clock());
   }
@@ -73,7 +70,7 @@ public final class ZoneMtaApi {
         .build(service(AccessRight.READ, queued))
         .route()
         .get("/message/{id}")
-        .build(service(AccessRight.READ, message))
+        .build(shared.statusService(message, ErrorFormat.PLAIN))
         .route()
         .get("/fetch/{id}")
         .build(service(AccessRight.READ, fetch))

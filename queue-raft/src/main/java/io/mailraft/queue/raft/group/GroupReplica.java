@@ -518,6 +518,7 @@ public final class GroupReplica
       commit.run();
       if (applied().index() >= snapshotIndex) {
         requestSnapshotForSpace();
+        // A request can be postponed for a follower, and no event reports the end of that.
         Thread.sleep(Duration.ofSeconds(1));
       }
     }

@@ -504,7 +504,6 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /** Returns the open groups. */
-  /** Returns the running replicas of this node. */
   public List<GroupReplica> opened() {
     return replicas.values().stream().filter(replica -> replica.division().isPresent()).toList();
   }

@@ -3,17 +3,17 @@ import { useState } from "preact/hooks";
 import { paths, post, put, remove } from "../../api.js";
 import { useCall } from "../../live.js";
 import { ObjectLink } from "../../restrictions.js";
-import { ActionsHeader, Choice, CopyButton, Dialog, DialogButton, Empty, Field, Result, Table, Text, Time, clean, html } from "../../ui.js";
+import { ActionsHeader, Choice, CopyButton, Dialog, DialogButton, Empty, Field, Notices, Result, Table, Text, Time, clean, html, list } from "../../ui.js";
 
 const ROLES = {
-  SEND: "Send: submits messages, and reads its own ones",
+  SEND: "Send: submits messages, and reads their state",
+  MANAGE: "Manage: also the mail, keys, domains and webhooks of its account",
   READ: "Read: reads all messages and the state of the cluster",
   OPERATE: "Operate: changes all messages, suspends and resumes",
   ADMIN: "Admin: changes the configuration, accounts and nodes",
 };
 
 const DAY_MILLIS = 86400000;
-const list = (text) => text.split(/[\s,]+/).filter(Boolean);
 
 /** Last day (UTC) before a time, and the end of such a day. */
 const lastDay = (millis) => (millis > 0 ? new Date(millis - 1).toISOString().slice(0, 10) : "");
@@ -21,15 +21,14 @@ const endOf = (date) => (date ? Date.parse(date) + DAY_MILLIS : 0);
 
 export function Accounts() {
   const call = useCall(paths.accounts());
-  const [losing, setLosing] = useState([]);
+  const [notices, setNotices] = useState([]);
   const onChange = (result) => {
-    setLosing(result?.losingAccess ?? []);
+    setNotices(result?.notices ?? []);
     call.reload();
   };
   return html`
     <p class="actions"><${AccountButton} text="New account" onDone=${onChange} /></p>
-    ${losing.length > 0 &&
-    html`<p role="status">These accounts have lost access to the new sender domains, or to their DKIM keys: <${Text} value=${losing.join(", ")} /></p>`}
+    <${Notices} items=${notices} />
     <${Result} call=${call}>
       ${(data) => {
         const accounts = data.accounts;
@@ -53,7 +52,7 @@ const AccountTable = ({ accounts, onChange }) => html`
           <tr key=${account.name}>
             <th><${ObjectLink} kind="account" value=${account.name} /></th>
             <td>${roles(account.roles)}</td>
-            <td><${Text} value=${[...(account.anyDomain ? ["any domain"] : []), ...(account.domains), ...(account.zones), ...(account.networks)].join(", ") || "none"} /></td>
+            <td><${Text} value=${[...(account.anyDomain ? ["any domain"] : []), ...(account.domains), ...(account.zones), ...(account.networks), ...account.quota].join(", ") || "none"} /></td>
             <td><${Keys} account=${account} onChange=${onChange} /></td>
             <td>${account.lastUsedMillis > 0 ? html`<${Time} at=${account.lastUsedMillis} />` : "never"}</td>
             <td>${account.untilMillis > 0 ? html`<${Time} at=${account.untilMillis} />` : "never"}</td>
@@ -69,7 +68,7 @@ const AccountTable = ({ accounts, onChange }) => html`
                 action=${() => remove(paths.account(account.name))}
                 onDone=${onChange}
               >
-                <p>The account <${Text} value=${account.name} /> and its API keys stop working at once. Its messages stay.</p>
+                <p>The account <${Text} value=${account.name} /> and its API keys stop working at once. Its domains are closed, and its open mail is held.</p>
               <//>
             </td>
           </tr>
@@ -79,29 +78,44 @@ const AccountTable = ({ accounts, onChange }) => html`
   <//>
 `;
 
+function RemoveKeyButton({ account, id, onDone }) {
+  const [keep, setKeep] = useState(false);
+  const action = () => remove(paths.accountKey(account, id, keep ? { keepCreated: true } : {}));
+  return html`
+    <${DialogButton} text="Remove" label=${`Remove API key ${id}`} title="Remove API key" submit="Remove key" tone="small" action=${action} onDone=${onDone}>
+      <p>Applications with the key <code>${id}</code> cannot log in any more.</p>
+      <${Creations} account=${account} id=${id} keep=${keep} onKeep=${setKeep} />
+    <//>
+  `;
+}
+
+function Creations({ account, id, keep, onKeep }) {
+  const created = useCall(paths.account(account)).data?.keys.find((key) => key.id === id)?.hasCreated ?? [];
+  return (
+    created.length > 0 &&
+    html`
+      <p>What the key has created is removed, too: <${Text} value=${created.join(", ")} /></p>
+      <label class="check"><input type="checkbox" checked=${keep} onChange=${(event) => onKeep(event.currentTarget.checked)} /> Keep it, because the key has not leaked</label>
+    `
+  );
+}
+
 function Keys({ account, onChange }) {
   const [created, setCreated] = useState();
   const [name, setName] = useState("");
   const [date, setDate] = useState("");
-  const add = () => post(paths.accountKeys(account.name), { name, untilMillis: endOf(date) });
+  const [role, setRole] = useState("SEND");
+  const [domains, setDomains] = useState("");
+  const [networks, setNetworks] = useState("");
+  const add = () => post(paths.accountKeys(account.name), { name, roles: [role], domains: list(domains), networks: list(networks), untilMillis: endOf(date) });
   return html`
     <ul class="keys">
       ${account.keys.map(
         (key) => html`
           <li>
-            <code>${key.id}</code> <${Text} value=${key.name} />
+            <code>${key.id}</code> <${Text} value=${key.name} /> <span class="muted">${[roles(key.roles), ...key.domains, ...key.networks].join(", ")}</span>
             ${key.untilMillis > 0 && html` <span class="muted">expires <${Time} at=${key.untilMillis} /></span>`}${" "}
-            <${DialogButton}
-              text="Remove"
-              label=${`Remove API key ${key.id}`}
-              title="Remove API key"
-              submit="Remove key"
-              tone="small"
-              action=${() => remove(paths.accountKey(account.name, key.id))}
-              onDone=${onChange}
-            >
-              <p>Applications with the key <code>${key.id}</code> cannot log in any more.</p>
-            <//>
+            <${RemoveKeyButton} key=${key.id} account=${account.name} id=${key.id} onDone=${onChange} />
           </li>
         `,
       )}
@@ -119,6 +133,9 @@ function Keys({ account, onChange }) {
       }}
     >
       <${Field} label="Purpose" value=${name} onInput=${setName} maxlength="100" required autofocus />
+      <${Choice} label="Role" value=${role} options=${Object.entries(ROLES)} onChange=${setRole} />
+      <${Field} label="Only these domains" hint="Empty: those of the account" value=${domains} onInput=${setDomains} />
+      <${Field} label="Only these networks" hint="Like 192.0.2.0/24; empty: those of the account" value=${networks} onInput=${setNetworks} />
       <${Field} label="Last day" type="date" hint="Empty: the key does not expire" value=${date} onInput=${setDate} />
     <//>
     ${created &&
@@ -136,15 +153,16 @@ function AccountButton({ text, account, onDone }) {
   const initial = {
     name: account?.name ?? "",
     password: "",
-    roles: account?.roles ?? ["SEND"],
-    domains: (account?.domains ?? []).join(", "),
+    roles: account?.roles ?? ["MANAGE"],
+    domains: "",
     zones: (account?.zones ?? []).join(", "),
     networks: (account?.networks ?? []).join(", "),
     date: lastDay(account?.untilMillis),
     trustRouting: account?.trustRouting ?? false,
     anyDomain: account?.anyDomain ?? false,
     ownZone: account?.ownZone ?? "",
-    returnPathDomain: account?.returnPathDomain ?? "",
+    foreignFrom: account?.foreignFrom ?? false,
+    quota: (account?.quota ?? []).join(", "),
     weight: account?.weight || 1,
     priority: account?.priority || "normal",
     keepComplaints: account?.keepComplaints ?? false,
@@ -165,7 +183,8 @@ function AccountButton({ text, account, onDone }) {
         trustRouting: form.trustRouting,
         anyDomain: form.anyDomain,
         ownZone: form.ownZone.trim(),
-        returnPathDomain: form.returnPathDomain.trim(),
+        foreignFrom: form.foreignFrom,
+        quota: list(form.quota),
         weight: Number(form.weight),
         priority: form.priority,
         keepComplaints: form.keepComplaints,
@@ -194,14 +213,18 @@ function AccountButton({ text, account, onDone }) {
           `,
         )}
       </fieldset>
-      <${Field} label="Sender domains" hint="Reserved for the accounts that have them; empty: all that are not reserved" ...${field("domains")} />
+      ${!account && html`<${Field} label="Sender domains" hint="Domains that it owns; the page Domains changes them later" ...${field("domains")} />`}
+      <label class="check">
+        <input type="checkbox" checked=${form.foreignFrom} onChange=${(event) => set("foreignFrom", event.currentTarget.checked)} />
+        Mailing list: any From address, with an envelope sender of its own domain
+      </label>
       <label class="check">
         <input type="checkbox" checked=${form.anyDomain} onChange=${(event) => set("anyDomain", event.currentTarget.checked)} />
         Any domain, also those of other accounts
       </label>
       <${Field} label="Zones" hint="Empty: all" ...${field("zones")} />
       <${Field} label="Own zone" hint="Zone of all its mail, reserved for the accounts that have it; empty: the routing rules decide" ...${field("ownZone")} />
-      <${Field} label="Return path domain" hint="Empty: the domain for reports of the cluster" ...${field("returnPathDomain")} />
+      <${Field} label="Quota" hint="Like recipients=1000/hour, bytes=2GiB/day; empty: that of the cluster document" ...${field("quota")} />
       <${Field} label="Weight" type="number" min="1" max="1000" hint="Its part of the sends if accounts compete" ...${field("weight")} />
       <${Choice} label="Default priority" value=${form.priority} options=${["high", "normal", "low"]} onChange=${(value) => set("priority", value)} />
       <label class="check">

@@ -61,7 +61,8 @@ class EventStreamEndpointTest {
             .setText("3 replies: rate_limited")
             .setUntilMillis(1_900_000_000_000L)
             .build());
-    QueueAccess access = new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false);
+    QueueAccess access =
+        new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false, (_, _, _, _) -> {});
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
     try (BlockingCalls calls =

@@ -1,4 +1,4 @@
-package io.mailraft.admin.diagnose;
+package io.mailraft.admin.domain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,12 +23,13 @@ class CheckRpcTest {
     CheckRpc rpc =
         new CheckRpc(
             BlockedCheck.by(
-                () -> {
-                  if (Thread.currentThread().isVirtual()) {
-                    running.countDown();
-                    answers.acquireUninterruptibly();
-                  }
-                }));
+                    () -> {
+                      if (Thread.currentThread().isVirtual()) {
+                        running.countDown();
+                        answers.acquireUninterruptibly();
+                      }
+                    })
+                ::check);
     CheckDomainRequest request = CheckDomainRequest.newBuilder().setDomain("example.com").build();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       try {

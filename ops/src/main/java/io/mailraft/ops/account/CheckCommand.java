@@ -1,10 +1,10 @@
-package io.mailraft.ops.diagnose;
+package io.mailraft.ops.account;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.admin.CheckDomainRequest;
 import io.mailraft.api.admin.CheckDomainResponse;
 import io.mailraft.api.admin.CheckFinding;
-import io.mailraft.api.admin.DiagnosticsGrpc;
+import io.mailraft.api.admin.DomainsGrpc;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
@@ -26,12 +26,12 @@ import picocli.CommandLine.Parameters;
     name = "check",
     description = {
       "Checks whether mail of a domain meets the published requirements of large receivers: reverse"
-          + " DNS and HELO name of each source, SPF, DKIM, DMARC and MX. Each line says what"
+          + " DNS and HELO name of each source, SPF of the envelope, DKIM, DMARC and MX. Each line says what"
           + " receivers do and which record to publish.",
       "Exit status: 0; 1 if a check failed, 2 if the command line is wrong, 3 if the node cannot be"
           + " reached."
     })
-public final class CheckCommand extends AdminCommand implements Callable<Integer> {
+final class CheckCommand extends AdminCommand implements Callable<Integer> {
   /** Limit of the header section, in bytes. */
   private static final int HEADER_BYTES_MAX = 256 << 10;
 
@@ -52,7 +52,7 @@ public final class CheckCommand extends AdminCommand implements Callable<Integer
     if (message != null) {
       request.setHeader(header(message));
     }
-    CheckDomainResponse response = rpc(DiagnosticsGrpc.getCheckDomainMethod(), request.build());
+    CheckDomainResponse response = rpc(DomainsGrpc.getCheckDomainMethod(), request.build());
     output(response, out -> print(response, out));
     return response.getFailed() ? ExitStatus.FAILED : 0;
   }

@@ -1,4 +1,4 @@
-package io.mailraft.admin.diagnose;
+package io.mailraft.admin.domain;
 
 import io.grpc.Status;
 import io.mailraft.admin.call.ErrorStatus;
@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
 
 /** RPC that checks a sender domain. */
-public final class CheckRpc {
+final class CheckRpc {
   /** Limit of the header section. Each of its lines costs several objects. */
   private static final int HEADER_BYTES_MAX = 256 << 10;
 
@@ -23,9 +24,9 @@ public final class CheckRpc {
   private static final int CHECKS_MAX = 8;
 
   private final Semaphore checks = new Semaphore(CHECKS_MAX);
-  private final DomainCheck check;
+  private final BiFunction<String, Optional<HeaderFields>, List<Finding>> check;
 
-  public CheckRpc(DomainCheck check) {
+  CheckRpc(BiFunction<String, Optional<HeaderFields>, List<Finding>> check) {
     this.check = check;
   }
 
@@ -34,14 +35,8 @@ public final class CheckRpc {
    *
    * @throws IllegalArgumentException if the name is not a domain, or the header is too large
    */
-  public CheckDomainResponse handle(CheckDomainRequest request) {
-    String domain =
-        DomainName.of(request.getDomain())
-            .filter(name -> name.indexOf('.') > 0)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "'" + request.getDomain() + "' is not a domain such as example.com"));
+  CheckDomainResponse handle(CheckDomainRequest request) {
+    String domain = DomainName.ofSenders(request.getDomain());
     if (request.getHeader().size() > HEADER_BYTES_MAX) {
       throw new IllegalArgumentException(
           "header: %d bytes; expected at most %d"
@@ -73,7 +68,7 @@ public final class CheckRpc {
           "this node checks " + CHECKS_MAX + " domains already; try again later");
     }
     try {
-      return check.check(domain, header);
+      return check.apply(domain, header);
     } finally {
       checks.release();
     }

@@ -6,20 +6,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Header fields of a message whose X-Sending-Zone is overridden.
+ * Header fields of a message as routing sees them.
  *
- * @param headers original header fields
  * @param zone value that replaces X-Sending-Zone
+ * @param hidesFrom whether the From field is foreign, so that the envelope sender decides instead
  */
-public record SendingZoneHeader(RoutingHeaders headers, String zone) implements RoutingHeaders {
+public record RoutedHeaders(RoutingHeaders headers, Optional<String> zone, boolean hidesFrom)
+    implements RoutingHeaders {
   @Override
   public Optional<String> sendingZone() {
-    return Optional.of(zone);
+    return zone.or(headers::sendingZone);
   }
 
   @Override
   public Optional<String> fromDomain() {
-    return headers.fromDomain();
+    return hidesFrom ? Optional.empty() : headers.fromDomain();
   }
 
   @Override

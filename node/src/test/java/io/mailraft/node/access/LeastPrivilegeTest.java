@@ -1,0 +1,339 @@
+package io.mailraft.node.access;
+
+import static io.mailraft.node.access.Provider.json;
+import static io.mailraft.node.access.Provider.send;
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.mailraft.api.admin.AddKeyResponse;
+import io.mailraft.api.admin.Role;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
+import io.mailraft.node.rig.HttpCaller;
+import io.mailraft.node.rig.SmtpSender;
+import io.mailraft.node.rig.TestNode;
+import io.mailraft.testkit.cluster.Await;
+import io.mailraft.testkit.cluster.SmtpClientSession;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What keys, untrusted accounts and operators can do on the ports of a provider. */
+@InTier(Tier.CLUSTER)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class LeastPrivilegeTest {
+  private static final String LATER = ", 'sendAt': '30d'";
+
+  private TestNode node;
+  private Provider provider;
+  private HttpCaller operator;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    node =
+        TestNode.in(directory)
+            .http("loopbackRights: [send]")
+            .start(
+                Provider.DOCUMENT
+                    + """
+        consoleListener: { $LISTEN }
+        console: { passwords: false }
+        zones:
+          default: { $SINK }
+          direct: { recipientDomains: [db.corp.example] }
+        """);
+    provider = new Provider(node);
+    operator =
+        provider
+            .customer(account("root").clearRoles().addRoles(Role.ADMIN))
+            .onPort(node.config().consoleListener().orElseThrow().listen().port());
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    node.close();
+  }
+
+  private static String id(HttpResponse<String> response) {
+    return json(response).get("id").asText();
+  }
+
+  private HttpCaller withKey(JsonNode key) {
+    return node.http().withKey(key.get("secret").asText());
+  }
+
+  @Test
+  void i12_a_new_key_only_sends_and_reads_the_state_of_its_own_submissions() throws Exception {
+    HttpCaller shop = provider.customer(account("shop", "shop.example"));
+    HttpCaller blog = node.http().withKey(provider.key("shop").getSecret());
+    String reset = id(send(shop, "shop.example", LATER));
+    String own = id(send(blog, "shop.example", LATER));
+    Set<String> status =
+        Set.of("/v1/messages/{id}", "/v1/messages/{id}/events", "/emails/{id}", "/message/{id}");
+    for (String path : status) {
+      assertThat(json(blog.get(path.replace("{id}", own))).toString())
+          .doesNotContain("secret text");
+      assertThat(blog.get(path.replace("{id}", reset)).statusCode()).as(path).isEqualTo(404);
+    }
+    assertThat(shop.get("/fetch/" + own).body()).contains("secret text");
+
+    // The document has all calls, so this also covers later ones.
+    List<String> open = new ArrayList<>();
+    for (Map.Entry<String, JsonNode> path :
+        json(blog.get("/v1/openapi.json")).get("paths").properties()) {
+      String filled = path.getKey().replace("{id}", own).replaceAll("\\{[^}]*}", "1");
+      for (String method : List.of("GET", "POST", "PUT", "PATCH", "DELETE")) {
+        if (path.getValue().has(AsciiCase.lower(method))
+            && !filled.startsWith("/v1/admin/")
+            && !filled.equals("/v1/session")
+            && !(method.equals("GET") && status.contains(path.getKey()))
+            && blog.send(method, filled, "").statusCode() != 403) {
+          open.add(method + " " + path.getKey());
+        }
+      }
+    }
+    assertThat(open)
+        .containsExactlyInAnyOrder(
+            "POST /v1/messages",
+            "POST /v1/messages/batch",
+            "POST /send",
+            "POST /send-raw",
+            "POST /emails",
+            "POST /emails/batch",
+            "GET /v1/account",
+            "GET /v1/openapi.json",
+            "GET /healthz",
+            "GET /readyz",
+            "GET /metrics");
+  }
+
+  @Test
+  void i12_a_bound_key_cannot_leave_its_domains_and_networks() throws Exception {
+    HttpCaller account = provider.customer(account("bound", "bound.example", "other.example"));
+    JsonNode key =
+        json(
+            account.post(
+                "/v1/keys",
+                "{'roles': ['manage'], 'domains': ['blog.bound.example'], 'networks': ['127.0.0.0/8']}"));
+    HttpCaller bound = withKey(key);
+    for (HttpCaller client : List.of(bound, withKey(json(bound.post("/v1/keys", "{}"))))) {
+      assertThat(send(client, "blog.bound.example", "").statusCode()).isEqualTo(202);
+      assertThat(send(client, "bound.example", "").body())
+          .contains("The API key cannot send mail from bound.example");
+    }
+    for (String wider :
+        List.of(
+            "{'domains': []}",
+            "{'domains': ['bound.example']}",
+            "{'networks': []}",
+            "{'networks': ['126.0.0.0/7']}")) {
+      assertThat(bound.post("/v1/keys", wider).statusCode()).as(wider).isEqualTo(403);
+      assertThat(
+              bound
+                  .send("PATCH", "/v1/keys/" + key.get("id").asText(), wider.replace('\'', '"'))
+                  .statusCode())
+          .as(wider)
+          .isEqualTo(403);
+    }
+    assertThat(bound.get("/v1/domains").body()).doesNotContain("other.example");
+    assertThat(
+            send(
+                    withKey(json(account.post("/v1/keys", "{'networks': ['192.0.2.0/24']}"))),
+                    "bound.example",
+                    "")
+                .statusCode())
+        .isEqualTo(403);
+  }
+
+  @Test
+  void i12_what_a_leaked_key_has_created_is_removed_with_it_also_behind_other_keys()
+      throws Exception {
+    HttpCaller owner = provider.customer(account("leaky", "leaky.example"));
+    String url = "{'url': 'http://127.0.0.1:9999/events', 'events': ['complained']}";
+    String kept = id(owner.post("/v1/webhooks", url));
+    String redirected = id(owner.post("/v1/webhooks", url));
+    AddKeyResponse leaked = provider.key("leaky", Role.MANAGE);
+    JsonNode middle =
+        json(node.http().withKey(leaked.getSecret()).post("/v1/keys", "{'roles': ['manage']}"));
+    HttpCaller thief = withKey(json(withKey(middle).post("/v1/keys", "{'roles': ['manage']}")));
+    json(thief.delete("/v1/keys/" + middle.get("id").asText() + "?keepCreated=true"));
+    String added = id(thief.post("/v1/webhooks", url));
+    json(
+        thief.send("PATCH", "/v1/webhooks/" + redirected, "{\"url\": \"http://127.0.0.1:9998/\"}"));
+    provider.prove(thief, "spam.example");
+    String spam = id(send(node.http().withKey(leaked.getSecret()), "leaky.example", LATER));
+    String wanted = id(send(owner, "leaky.example", LATER));
+
+    assertThat(owner.get("/v1/keys").body()).contains(added, "domain spam.example");
+    assertThat(json(owner.delete("/v1/keys/" + leaked.getKey().getId())).get("alsoRemoved"))
+        .hasSize(4);
+
+    assertThat(thief.get("/v1/account").statusCode()).isEqualTo(401);
+    assertThat(owner.get("/v1/webhooks").body()).contains(kept).doesNotContain(added, redirected);
+    assertThat(owner.get("/v1/domains").body())
+        .contains("leaky.example")
+        .doesNotContain("spam.example");
+    assertThat(
+            operator
+                .post(
+                    "/v1/admin/deliveries",
+                    "{'selection': {'apiKeys': ['" + leaked.getKey().getId() + "']}}")
+                .body())
+        .contains(spam)
+        .doesNotContain(wanted);
+  }
+
+  @Test
+  void an_account_reads_its_quota_and_why_it_is_suspended() throws Exception {
+    HttpCaller small =
+        provider.customer(account("small", "small.example").addQuota("bytes=20KiB/day"));
+    assertThat(send(small, "small.example", "").statusCode()).isEqualTo(202);
+    assertThat(send(small, "small.example", ", 'html': '" + "x".repeat(30_000) + "'").body())
+        .contains("quota of 20 kibibytes per day");
+    json(
+        operator.post(
+            "/v1/admin/suspensions",
+            "{'target': {'account': 'small'}, 'reason': 'unpaid invoice'}"));
+    JsonNode own = json(small.get("/v1/account"));
+    assertThat(own.at("/suspension/reason").asText()).isEqualTo("unpaid invoice");
+    assertThat(own.get("quotas").findValuesAsText("limit"))
+        .containsExactly("1000", "5000", "20", "60");
+    assertThatThrownBy(() -> node.setAccount(account("small").addQuota("bytes=many")))
+        .hasMessageContaining("like 2GiB/day");
+  }
+
+  @Test
+  void untrusted_accounts_get_the_safe_values() throws Exception {
+    assertThat(send(provider.customer(account("new")), "free.example", "").statusCode())
+        .isEqualTo(403);
+    node.setAccount(account("stranger", "stranger.example"));
+    SmtpSender smtp = node.smtp().as("stranger");
+    assertThat(smtp.send("", "ada@example.net", "From: a@stranger.example").text())
+        .contains("null sender");
+    try (SmtpClientSession session = smtp.connect()) {
+      assertThat(session.command("MAIL FROM:<a@stranger.example> SIZE=30000000").code())
+          .isEqualTo(552);
+    }
+    node.dns().address("db.corp.example", "10.1.2.3");
+    String id = SmtpSender.id(smtp.send("a@stranger.example", "a@db.corp.example", "Subject: x"));
+    node.awaitTimeline(id, "is in a refused network");
+    assertThat(node.timeline(id)).doesNotContain("10.1.2.3");
+  }
+
+  @Test
+  void i12_an_open_transaction_ends_with_its_account() throws Exception {
+    node.setAccount(account("gone").setAnyDomain(true));
+    try (SmtpClientSession session = node.smtp().as("gone").connect()) {
+      session.command("MAIL FROM:<a@gone.example>");
+      session.command("RCPT TO:<ada@example.net>");
+      assertThat(session.command("DATA").code()).isEqualTo(354);
+      node.removeAccount("gone");
+      assertThat(session.command("Subject: x\r\n\r\n.").text()).contains("changed or removed");
+    }
+  }
+
+  @Test
+  void i12_a_name_selects_only_the_mail_of_the_account_that_has_it_now() throws Exception {
+    String old =
+        id(send(provider.customer(account("reused", "reused.example")), "reused.example", LATER));
+    node.removeAccount("reused");
+    String current =
+        id(send(provider.customer(account("reused", "reused.example")), "reused.example", LATER));
+    assertThat(
+            operator.post("/v1/admin/deliveries", "{'selection': {'accounts': ['reused']}}").body())
+        .contains(current)
+        .doesNotContain(old);
+    Await.until(
+        TIMEOUT,
+        "a row for each account",
+        () ->
+            json(operator.get("/v1/admin/statistics?by=account")).findValuesAsText("name").stream()
+                    .filter(name -> name.startsWith("reused"))
+                    .count()
+                == 2);
+  }
+
+  @Test
+  void i12_operators_need_their_own_port_and_no_password_opens_it() {
+    HttpCaller outside = operator.onPort(node.http().port());
+    for (String path :
+        List.of(
+            "/", "/console/app.js", "/console/sign-in.json", "/v1/admin/status", "/v1/session")) {
+      assertThat(outside.get(path).statusCode()).as(path).isIn(404, 405);
+    }
+    assertThat(outside.get("/v1/messages").body()).contains("consoleListener");
+    assertThat(operator.get("/").statusCode()).isEqualTo(200);
+    assertThat(operator.get("/v1/admin/status").headers().map())
+        .containsEntry("cache-control", List.of("no-store"))
+        .containsEntry("x-content-type-options", List.of("nosniff"));
+    assertThat(operator.as("root").get("/v1/admin/status").body())
+        .contains("passwords are switched off");
+    assertThat(operator.post("/v1/admin/logins", "{}").statusCode()).isEqualTo(403);
+    assertThat(send(node.http().onPort(operator.port()), "example.com", "").statusCode())
+        .isEqualTo(401);
+  }
+
+  @Test
+  void i12_with_the_settings_of_the_packages_a_local_user_only_sends() {
+    String id = id(send(node.http(), "example.com", LATER));
+    for (String path :
+        List.of(
+            "/fetch/" + id,
+            "/message/" + id,
+            "/v1/messages",
+            "/queued/deferred/default",
+            "/emails")) {
+      assertThat(node.http().get(path).statusCode()).as(path).isEqualTo(403);
+    }
+    assertThat(
+            node.http()
+                .send("POST", "/v1/messages", "{}", "X-Forwarded-For", "192.0.2.1")
+                .statusCode())
+        .isEqualTo(403);
+  }
+
+  @Test
+  void changes_of_foreign_mail_and_refused_calls_are_audited() throws Exception {
+    HttpCaller owner = provider.customer(account("audited", "audited.example"));
+    String id = id(send(owner, "audited.example", LATER));
+    json(owner.send("PATCH", "/v1/messages/" + id, "{\"sendAt\": \"8d\"}"));
+    json(operator.send("PATCH", "/emails/" + id, "{\"scheduled_at\": \"9d\"}"));
+    operator.post("/v1/messages/" + id + "/complaint", "{'recipient': 'ada@example.net'}");
+    json(operator.delete("/message/" + id + "/1"));
+    assertThat(json(operator.get("/v1/admin/audit?text=" + id)).findValuesAsText("action"))
+        .containsExactlyInAnyOrder("reschedule", "record complaint", "cancel");
+    assertThat(owner.onPort(operator.port()).get("/v1/admin/accounts").statusCode()).isEqualTo(403);
+    Await.until(
+        TIMEOUT,
+        "the refusal",
+        () -> operator.get("/v1/admin/audit?account=audited").body().contains("list accounts"));
+  }
+
+  @Test
+  void mail_loses_the_priority_high_if_it_is_moved_to_a_later_time() throws Exception {
+    json(
+        operator.post(
+            "/v1/admin/suspensions", "{'target': {'domain': 'paused.example'}, 'reason': 'test'}"));
+    HttpCaller urgent = provider.customer(account("urgent", "urgent.example"));
+    String id =
+        id(
+            urgent.post(
+                "/v1/messages",
+                "{'from': 'a@urgent.example', 'to': 'a@paused.example', 'text': 'x', 'queuePriority': 'high'}"));
+    assertThat(node.timeline(id)).doesNotContain("normal");
+    json(urgent.send("PATCH", "/v1/messages/" + id, "{\"sendAt\": \"9d\"}"));
+    assertThat(node.timeline(id)).contains("normal");
+  }
+}

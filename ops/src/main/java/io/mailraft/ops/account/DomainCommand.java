@@ -1,0 +1,234 @@
+package io.mailraft.ops.account;
+
+import io.mailraft.api.admin.ChangeDomainRequest;
+import io.mailraft.api.admin.DkimKeyInfo;
+import io.mailraft.api.admin.DomainInfo;
+import io.mailraft.api.admin.DomainsGrpc;
+import io.mailraft.api.admin.GetDomainRequest;
+import io.mailraft.api.admin.ListDomainsRequest;
+import io.mailraft.api.admin.ListDomainsResponse;
+import io.mailraft.api.admin.RemoveDomainRequest;
+import io.mailraft.api.admin.RemoveDomainResponse;
+import io.mailraft.api.client.AdminException;
+import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ReasonOption;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Manages the sender domains of the cluster. */
+@Command(
+    name = "domain",
+    description = {
+      "Manages sender domains: their owners, and the DNS records that they need. A domain includes its subdomains.",
+      "Exit status: 0; 1 if the domain or account is unknown, or a check failed; 2 if the input is invalid; 3 if the node cannot be reached."
+    },
+    synopsisSubcommandLabel = "COMMAND",
+    subcommands = CheckCommand.class)
+public final class DomainCommand extends AdminCommand {
+  private DomainCommand() {}
+
+  /** The domain that a command prints. */
+  static final class Target {
+    @Parameters(index = "0", paramLabel = "DOMAIN", description = "Domain of the senders.")
+    private String name = "";
+
+    @Option(names = "--zone-file", description = "Print only the DNS records, as a zone file.")
+    private boolean zoneFile;
+  }
+
+  /** Settings of a domain. Those that are not given change nothing. */
+  static final class Settings {
+    @Option(
+        names = "--account",
+        paramLabel = "NAME",
+        split = ",",
+        description =
+            "All accounts that own the domain; '*' for every account, '' for only the operator. A new subdomain has the owners of its parent by default.")
+    private @Nullable List<String> accounts;
+
+    @Option(
+        names = "--return-path-domain",
+        paramLabel = "SUBDOMAIN",
+        description =
+            "Domain of its signed return paths; '' for reports.domain. If the cluster document has reports, the default is bounces.DOMAIN.")
+    private Optional<String> returnPathDomain = Optional.empty();
+
+    ChangeDomainRequest request(Target domain, ReasonOption reason) {
+      ChangeDomainRequest.Builder request =
+          ChangeDomainRequest.newBuilder().setName(domain.name).setReason(reason.text());
+      if (accounts != null) {
+        request.getOwnersBuilder().addAllAccounts(AccountOptions.withoutEmpty(accounts));
+      }
+      returnPathDomain.ifPresent(request::setReturnPathDomain);
+      return request.build();
+    }
+  }
+
+  @Command(
+      name = "add",
+      description = {
+        "Adds a domain with a DKIM key, and prints all DNS records that it needs. It can be repeated.",
+        "Example: mailraft domain add shop.example --account shop"
+      })
+  int add(@Mixin Target domain, @Mixin Settings settings, @Mixin ReasonOption reason)
+      throws AdminException {
+    return print(domain, rpc(DomainsGrpc.getAddDomainMethod(), settings.request(domain, reason)));
+  }
+
+  @Command(
+      name = "set",
+      description =
+          "Changes the owners of a domain, or its domain for return paths. Open mail of an owner who loses the domain fails.")
+  int set(@Mixin Target domain, @Mixin Settings settings, @Mixin ReasonOption reason)
+      throws AdminException {
+    return print(domain, rpc(DomainsGrpc.getSetDomainMethod(), settings.request(domain, reason)));
+  }
+
+  @Command(
+      name = "show",
+      description =
+          "Shows a domain with its DKIM keys, and which of its DNS records are published.")
+  int show(@Mixin Target domain) throws AdminException {
+    return print(
+        domain,
+        rpc(
+            DomainsGrpc.getGetDomainMethod(),
+            GetDomainRequest.newBuilder().setName(domain.name).build()));
+  }
+
+  private int print(Target target, DomainInfo domain) {
+    output(
+        domain,
+        out -> {
+          if (target.zoneFile) {
+            domain.getZoneFile().lines().map(ConsoleText::printable).forEach(out::println);
+            return;
+          }
+          printTable(List.of(domain), out);
+          if (domain.getRecordsCount() > 0) {
+            out.println();
+            ConsoleText.Table records =
+                new ConsoleText.Table("RECORD", "STATUS", "TYPE", "NAME", "VALUE");
+            domain
+                .getRecordsList()
+                .forEach(
+                    record ->
+                        records.row(
+                            record.getPurpose(),
+                            record.getStatus(),
+                            record.getType(),
+                            record.getName(),
+                            (record.getPriority() > 0 ? record.getPriority() + " " : "")
+                                + record.getValue()));
+            records.print(out);
+          }
+          if (domain.getRecordsList().stream()
+              .anyMatch(record -> !record.getStatus().equals("published"))) {
+            out.println(
+                "\nPublish the missing records, then run: mailraft domain check "
+                    + domain.getName());
+          }
+          if (domain.getRecordsList().stream()
+              .anyMatch(record -> List.of("differs", "unknown").contains(record.getStatus()))) {
+            out.println(
+                "A name can have only one SPF or DMARC record, and an MX record takes all its mail. Compare the others with what is published.");
+          }
+        });
+    notices(domain.getNoticesList());
+    return 0;
+  }
+
+  private static void printTable(List<DomainInfo> domains, PrintWriter out) {
+    ConsoleText.Table table =
+        new ConsoleText.Table("DOMAIN", "STATE", "OWNERS", "RETURN PATHS", "DKIM KEYS");
+    for (DomainInfo domain : domains) {
+      String nobody = domain.getState().equals("active") ? "(operator)" : "-";
+      String own = domain.getReturnPathDomain() + (domain.getReturnPathInUse() ? "" : " (waiting)");
+      table.row(
+          domain.getName(),
+          domain.getState(),
+          domain.getAccountsCount() == 0 ? nobody : String.join(", ", domain.getAccountsList()),
+          domain.getReturnPathDomain().isEmpty() ? "default" : own,
+          domain.getKeysCount() == 0
+              ? "none"
+              : domain.getKeysList().stream()
+                  .map(DomainCommand::describe)
+                  .collect(Collectors.joining(", ")));
+    }
+    table.print(out);
+  }
+
+  private static String describe(DkimKeyInfo key) {
+    boolean doubtful =
+        key.getState().equals("signing") && !List.of("", "visible").contains(key.getRecord());
+    return key.getSelector()
+        + " ("
+        + key.getState()
+        + (doubtful ? "; record: " + key.getRecord() : "")
+        + ")";
+  }
+
+  @Command(name = "list", description = "Lists the domains, and the pending claims of accounts.")
+  int list(
+      @Option(
+              names = "--account",
+              paramLabel = "NAME",
+              defaultValue = "",
+              description = "Only the domains of this account.")
+          String account)
+      throws AdminException {
+    ListDomainsResponse.Builder all = ListDomainsResponse.newBuilder();
+    do {
+      ListDomainsResponse page =
+          rpc(
+              DomainsGrpc.getListDomainsMethod(),
+              ListDomainsRequest.newBuilder().setAccount(account).setAfter(all.getNext()).build());
+      all.addAllDomains(page.getDomainsList()).setNext(page.getNext());
+    } while (!all.getNext().isEmpty());
+    output(
+        all,
+        out -> {
+          if (all.getDomainsCount() == 0) {
+            out.println("There are no domains. To sign mail, add one: mailraft domain add DOMAIN");
+          } else {
+            printTable(all.getDomainsList(), out);
+          }
+        });
+    return 0;
+  }
+
+  @Command(
+      name = "remove",
+      description =
+          "Removes a domain with its DKIM keys. No account can send from it until it is added again. Its open mail leaves unsigned.")
+  int remove(
+      @Parameters(index = "0", paramLabel = "DOMAIN", description = "Domain of the senders.")
+          String name,
+      @Option(
+              names = "--release",
+              description =
+                  "Make the name free for the owners of its parent, or for accounts without own domains.")
+          boolean release,
+      @Mixin ReasonOption reason)
+      throws AdminException {
+    RemoveDomainResponse removed =
+        rpc(
+            DomainsGrpc.getRemoveDomainMethod(),
+            RemoveDomainRequest.newBuilder()
+                .setName(name)
+                .setRelease(release)
+                .setReason(reason.text())
+                .build());
+    output(removed, out -> out.println(ConsoleText.printable("removed " + name)));
+    notices(removed.getNoticesList());
+    return 0;
+  }
+}

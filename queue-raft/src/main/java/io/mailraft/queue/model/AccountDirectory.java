@@ -1,0 +1,45 @@
+package io.mailraft.queue.model;
+
+import io.mailraft.api.admin.Selection;
+import io.mailraft.config.quota.Quota;
+import io.mailraft.runtime.flow.AccountIds;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * What the queue must know about accounts. A name stands for the account that has it now, so a
+ * later account never gets the mail, events or counts of a removed one. The functions must not
+ * block.
+ *
+ * @param idOfName returns the id of the account of the cluster with a name
+ * @param quota returns the quota that is stored with the account with an id
+ */
+public record AccountDirectory(
+    Function<String, Optional<String>> idOfName, Function<String, Optional<Quota>> quota) {
+  /** Directory of a cluster without accounts. */
+  public static final AccountDirectory NONE =
+      new AccountDirectory(_ -> Optional.empty(), _ -> Optional.empty());
+
+  /** Returns whether another account has the name of the account with this id now. */
+  public boolean isReplaced(String id) {
+    return idOfName.apply(AccountIds.name(id)).filter(current -> !current.equals(id)).isPresent();
+  }
+
+  /**
+   * Returns the name of an account; its id if it is replaced, with a colon if that equals the name.
+   */
+  public String label(String id) {
+    return isReplaced(id) ? AccountIds.exact(id) : AccountIds.name(id);
+  }
+
+  /** Returns a selection that has the ids of its accounts, as far as they exist. */
+  public Selection withIds(Selection selection) {
+    return selection.toBuilder()
+        .clearAccounts()
+        .addAllAccounts(
+            selection.getAccountsList().stream()
+                .map(name -> idOfName.apply(name).map(AccountIds::exact).orElse(name))
+                .toList())
+        .build();
+  }
+}

@@ -1,0 +1,313 @@
+package io.mailraft.security.domain;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
+import io.mailraft.api.credentials.StoredDomain;
+import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
+import io.mailraft.api.secrets.StoredDkimKey;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.security.account.ApiKey;
+import io.mailraft.security.account.DomainOwners;
+import io.mailraft.security.account.DomainOwners.Ownership;
+import io.mailraft.security.secrets.SealedEntries;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Sender domains in the replicated key-value store. Thread-safe.
+ *
+ * <p>Keys are stored under the id of their domain, so a later domain with the same name never has
+ * them. Each write includes the entry of the domain, whose revision thus protects its keys and
+ * indexes, too. Domains are read on demand, because there can be a million of them.
+ */
+public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
+  private static final Namespace<StoredDomain> DOMAINS =
+      Namespace.of("domains", StoredDomain.parser(), EntryBackup.BACKUP_INCLUDED);
+  private static final Namespace<StoredDkimKey> KEYS = SealedEntries.DKIM_KEY.namespace();
+
+  /**
+   * Id of the domain that holds a name. It is empty after a removal, so that the name does not
+   * become free.
+   */
+  private static final Namespace<String> NAMES = index("domain-names");
+
+  /** Ids by account and name. The entry without a name marks an account that has had a domain. */
+  private static final Namespace<String> OWNERS = index("domain-owners");
+
+  /** Ids of the domains that wait for DNS records. */
+  private static final Namespace<String> WAITING = index("domain-waiting");
+
+  /** Record names of removed keys, so that their files are not imported again. */
+  private static final Namespace<String> REMOVED_KEYS = index("dkim-removed");
+
+  private static final int CACHED_MAX = 2_000;
+  private static final int PAGE = 1_000;
+
+  private final KeyValueStore entries;
+  private volatile Caches caches = new Caches();
+
+  /** A change replaces all caches, so that a read that is in progress cannot add an old value. */
+  private final class Caches {
+    final LoadingCache<String, Optional<Domain>> byName =
+        Caffeine.newBuilder().maximumSize(CACHED_MAX).build(DomainStore.this::named);
+    final LoadingCache<String, Boolean> owners =
+        Caffeine.newBuilder()
+            .maximumSize(CACHED_MAX)
+            .build(id -> entries.revision(OWNERS, ownerKey(id, "")) > 0);
+  }
+
+  /** Creates the store. Call before the queue is started. */
+  public DomainStore(KeyValueStore entries) {
+    this.entries = entries;
+    List.of(DOMAINS, KEYS, NAMES, OWNERS).forEach(namespace -> entries.onChange(namespace, this));
+  }
+
+  private static Namespace<String> index(String name) {
+    return Namespace.ofText(name, EntryBackup.BACKUP_INCLUDED);
+  }
+
+  private static String ownerKey(String accountId, String name) {
+    return HexFormat.of().formatHex(ApiKey.sha256(accountId).toByteArray()) + "/" + name;
+  }
+
+  /** Returns the name of the entry of a key. */
+  static String keyName(Domain domain, String selector) {
+    return domain.id() + "/" + selector;
+  }
+
+  @Override
+  public void onChange(List<String> keys) {
+    onReplaced();
+  }
+
+  @Override
+  public void onReplaced() {
+    caches = new Caches();
+  }
+
+  private Domain read(Row<StoredDomain> row) {
+    return new Domain(
+        row.value(),
+        entries.list(KEYS, row.key() + "/", "", PAGE).stream()
+            .map(key -> new DkimKey(key.value()))
+            .toList(),
+        row.revision());
+  }
+
+  Optional<Domain> withId(String id) {
+    return entries.get(DOMAINS, id).map(this::read);
+  }
+
+  /**
+   * Returns the domain with exactly this name, which can be a removed one, but no pending claim.
+   */
+  public Optional<Domain> named(String name) {
+    return entries
+        .value(NAMES, name)
+        .map(
+            id ->
+                withId(id)
+                    .filter(found -> !found.isPending())
+                    .orElseGet(() -> Domain.removed(name)));
+  }
+
+  /** Returns the domains that cover a name, as {@link #named} does: the closest one first. */
+  public List<Domain> covering(String name) {
+    List<Domain> found = new ArrayList<>(1);
+    for (Optional<String> each = Optional.of(name);
+        each.isPresent();
+        each = DomainName.parent(each.get())) {
+      caches.byName.get(each.get()).ifPresent(found::add);
+    }
+    return found;
+  }
+
+  @Override
+  public Optional<Ownership> find(String name) {
+    return covering(name).stream().findFirst().map(Domain::ownership);
+  }
+
+  @Override
+  public boolean isEmpty() {
+    return entries.list(NAMES, "", "", 1).isEmpty();
+  }
+
+  @Override
+  public boolean hasHadDomain(String accountId) {
+    return caches.owners.get(accountId);
+  }
+
+  /** Returns whether a name is the domain for the return paths of an active domain. */
+  public boolean isReturnPathDomain(String name) {
+    return covering(name).stream()
+        .anyMatch(
+            domain -> domain.isActive() && domain.stored().getReturnPathDomain().equals(name));
+  }
+
+  /** Returns the domain or claim of an account with a name. */
+  public Optional<Domain> ofAccount(String accountId, String name) {
+    return entries.value(OWNERS, ownerKey(accountId, name)).flatMap(this::withId);
+  }
+
+  /** Returns the domains and claims of an account, by name. */
+  public Stream<Domain> ofAccount(String accountId) {
+    String prefix = ownerKey(accountId, "");
+    return Stream.iterate(
+            entries.list(OWNERS, prefix, prefix, PAGE),
+            page -> !page.isEmpty(),
+            page -> entries.list(OWNERS, prefix, page.getLast().key(), PAGE))
+        .flatMap(List::stream)
+        .flatMap(row -> withId(row.value()).stream());
+  }
+
+  /** Returns the pending claims to a name. */
+  public List<Domain> claims(String name) {
+    return entries.list(DOMAINS, name + " ", "", PAGE).stream()
+        .map(this::read)
+        .filter(Domain::isPending)
+        .toList();
+  }
+
+  /** Returns the domains and claims after an id, by name. */
+  public List<Domain> list(String afterId, int limit) {
+    return entries.list(DOMAINS, "", afterId, limit).stream().map(this::read).toList();
+  }
+
+  /** Returns the domains that wait for DNS records, after an id. */
+  Stream<Domain> waiting(String afterId) {
+    return entries.all(WAITING, afterId).flatMap(row -> withId(row.key()).stream());
+  }
+
+  /** Returns whether a key was ever removed. */
+  boolean wasRemoved(String domain, String selector) {
+    return entries.revision(REMOVED_KEYS, PublicKeyRecord.name(domain, selector)) > 0;
+  }
+
+  /**
+   * Change of the domains and claims with one name. It is repeated if another writer interferes.
+   */
+  @FunctionalInterface
+  interface Edit<E extends Exception> {
+    void apply(Transaction transaction) throws E;
+  }
+
+  /**
+   * Changes the domains and claims with a name, all at once.
+   *
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  <E extends Exception> void edit(String name, Edit<E> edit) throws E, QueueException {
+    entries.<E>commit(
+        () -> {
+          Transaction transaction = new Transaction(name);
+          edit.apply(transaction);
+          return List.copyOf(transaction.changes.values());
+        });
+  }
+
+  /** Changes of one write. A later change of an entry replaces an earlier one. */
+  final class Transaction {
+    private final Map<List<String>, EntryChange> changes = new LinkedHashMap<>();
+    private final String name;
+
+    /** Read first, so that of two domains that take a name at the same time, only one gets it. */
+    private final long nameRevision;
+
+    private Transaction(String name) {
+      this.name = name;
+      this.nameRevision = entries.revision(NAMES, name);
+    }
+
+    private void add(EntryChange change) {
+      changes.put(List.of(change.getNamespace(), change.getKey()), change);
+    }
+
+    private <T> void set(Namespace<T> namespace, String key, T value) {
+      add(namespace.put(key, value, entries.revision(namespace, key)));
+    }
+
+    private void unset(Namespace<?> namespace, String key) {
+      entries.get(namespace, key).map(Row::deletion).ifPresent(this::add);
+    }
+
+    /**
+     * Writes a domain. Unless it is a claim, it holds the name, and replaces the claims of its
+     * owners.
+     */
+    void put(Domain domain) {
+      Optional<Domain> before = withId(domain.id());
+      before.ifPresent(old -> dropParts(old, domain));
+      add(DOMAINS.put(domain.id(), domain.stored(), domain.revision()));
+      for (DkimKey key : domain.keys()) {
+        if (before.filter(old -> old.keys().contains(key)).isEmpty()) {
+          set(KEYS, keyName(domain, key.selector()), key.stored());
+        }
+      }
+      if (domain.awaitsRecords()) {
+        set(WAITING, domain.id(), "");
+      }
+      if (domain.isPending()) {
+        String key = ownerKey(domain.owners().getFirst(), name);
+        add(OWNERS.put(key, domain.id(), before.isEmpty() ? 0 : entries.revision(OWNERS, key)));
+        return;
+      }
+      add(NAMES.put(name, domain.id(), nameRevision));
+      for (String owner : domain.owners()) {
+        ofAccount(owner, name)
+            .filter(other -> other.isPending() && !other.id().equals(domain.id()))
+            .ifPresent(this::delete);
+        set(OWNERS, ownerKey(owner, name), domain.id());
+        if (!hasHadDomain(owner)) {
+          set(OWNERS, ownerKey(owner, ""), "");
+        }
+      }
+    }
+
+    /** Deletes a domain or claim with its keys. The name of a domain stays closed. */
+    void delete(Domain domain) {
+      dropParts(domain, Domain.removed(name));
+      add(DOMAINS.delete(domain.id(), domain.revision()));
+    }
+
+    /** Makes the name free, after its domain was deleted. */
+    void release() {
+      add(NAMES.delete(name, nameRevision));
+    }
+
+    /**
+     * Lets this write fail if the account adds another claim at the same time, which could exceed
+     * its limit.
+     */
+    void serializeClaimsOf(String accountId) {
+      set(OWNERS, "claims/" + ownerKey(accountId, ""), "");
+    }
+
+    private void dropParts(Domain old, Domain next) {
+      unset(WAITING, old.id());
+      old.owners().forEach(owner -> unset(OWNERS, ownerKey(owner, name)));
+      if (!old.isPending()) {
+        add(NAMES.put(name, "", nameRevision));
+      }
+      for (DkimKey key : old.keys()) {
+        if (next.key(key.selector()).isEmpty()) {
+          unset(KEYS, keyName(old, key.selector()));
+          if (!old.isPending()) {
+            set(REMOVED_KEYS, key.recordName(), "");
+          }
+        }
+      }
+    }
+  }
+}
