@@ -71,6 +71,7 @@ class UnsubscribeTest {
         """
                     .formatted(port, directory));
     dkim = new DkimSignatures(node, "example.com");
+    node.setOwners("example.com", "*");
     node.setAccount(account("auditor").clearRoles().addRoles(Role.OPERATE));
     node.setAccount(account("shop"));
     node.setAccount(account("other"));
