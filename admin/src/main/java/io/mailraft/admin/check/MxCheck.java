@@ -33,7 +33,7 @@ final class MxCheck {
   }
 
   private Finding check(String domain, Optional<String> reportsDomain) {
-    // An invented host would take the mail that arrives now.
+    // Proposes no host, because a wrong MX record would divert incoming mail.
     String example =
         "publish an MX record for "
             + domain

@@ -51,7 +51,7 @@ public final class DomainName {
   /**
    * Parses a domain of senders, which has at least two labels.
    *
-   * @throws IllegalArgumentException if the text is none; the message says what is expected
+   * @throws IllegalArgumentException if the text is not a domain name
    */
   public static String ofSenders(String text) {
     return of(text)

@@ -1028,8 +1028,8 @@ public final class Zone
     @Override
     public void onUnsendable(List<ActiveClaim> recipients, SmtpReply reason) {
       AttemptRoute route = connection.route();
-      // A temporary reason and one of policy (RFC 3463 3.8) are this node's, so they must not count
-      // as a refusal of the host.
+      // This node causes temporary failures and policy failures (5.7.x, RFC 3463 3.8), so they
+      // must not count as refusals by the host.
       boolean isLocal = !reason.permanent() || reason.lines().getFirst().startsWith("5.7.");
       AttemptRoute responsible = isLocal ? route.withoutHost() : route;
       recipients.forEach(claim -> resources.recorder().refused(claim, reason, responsible));

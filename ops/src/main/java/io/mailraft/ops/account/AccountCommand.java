@@ -554,7 +554,8 @@ public final class AccountCommand extends AdminCommand {
             String id,
         @Option(
                 names = "--keep-created",
-                description = "Keep what the key has created, because the key has not leaked.")
+                description =
+                    "Keep what the key has created. Use this only if you trust all of it.")
             boolean keepCreated,
         @Mixin ReasonOption reason)
         throws AdminException {

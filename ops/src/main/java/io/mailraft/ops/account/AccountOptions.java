@@ -44,7 +44,7 @@ final class AccountOptions {
       paramLabel = "ROLE",
       split = ",",
       description =
-          "send: only submits; manage: also all that belongs to the account (default); read: the messages of all accounts, and the state of the cluster; operate: also changes them; admin: everything. Repeatable.")
+          "send: only submits mail; manage: also reads and changes the mail, keys, domains and webhooks of the account (default); read: the messages of all accounts, and the state of the cluster; operate: also changes them; admin: everything. Repeatable.")
   private @Nullable List<AccountRole> roles;
 
   @Option(

@@ -103,7 +103,7 @@ public final class DataErasure {
     }
   }
 
-  /** Returns a group whose rounds fail repeatedly, with the reason; empty if there is none. */
+  /** Returns a group in which erasure has failed repeatedly, with the reason, if any. */
   public Optional<String> problem() {
     return rounds.entrySet().stream()
         .filter(round -> round.getValue().failures() > 1)

@@ -131,7 +131,7 @@ public final class DkimKeySelector implements SigningKeySelector {
     try {
       return select(claim, permission, settings.dkimProvider());
     } catch (IOException e) {
-      // Receivers would reject the message for good if it arrived without the signature.
+      // Receivers would reject the message permanently if it arrived without the signature.
       LOG.error("message deferred, DKIM key unusable id={}: {}", claim.messageId(), e.getMessage());
       throw new UnsendableContentException(
           SmtpReply.of(451, "4.3.5", "Node " + node + " cannot use a DKIM key: " + e.getMessage()));

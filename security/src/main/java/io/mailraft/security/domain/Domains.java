@@ -248,7 +248,8 @@ public final class Domains implements KeyCreations {
     if (!InternetDomainName.isValid(name) || InternetDomainName.from(name).isPublicSuffix()) {
       throw new AccountException(
           Reason.INVALID,
-          name + " is a public suffix or no host name; give a domain that you have registered");
+          name
+              + " is a public suffix, or is not a host name; give a domain that you have registered");
     }
     if (settings().ownDomains().stream()
         .anyMatch(own -> DomainName.isWithin(name, own) || DomainName.isWithin(own, name))) {
