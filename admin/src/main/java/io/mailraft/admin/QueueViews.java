@@ -178,7 +178,7 @@ final class QueueViews {
       case CLAIMED -> counts.claimed();
       case DEFERRED -> counts.deferred();
       case HELD -> counts.held();
-      case DELIVERED, BOUNCED, EXPIRED, CANCELLED -> 0;
+      case DELIVERED, BOUNCED, EXPIRED, CANCELLED, SUPPRESSED -> 0;
     };
   }
 

@@ -97,6 +97,18 @@ public sealed interface Outcome {
       implements Outcome {}
 
   /**
+   * The delivery ends without an attempt, because its recipient is on the suppression list.
+   *
+   * @param optedOut whether the recipient does not want the mail; the sender is then not notified
+   */
+  record Suppressed(Claim claim, String reply, boolean optedOut) implements Outcome {
+    @Override
+    public Optional<AttemptDetails> details() {
+      return Optional.empty();
+    }
+  }
+
+  /**
    * The claim returns to the queue without an attempt, for example because the node stops or its
    * lease has expired.
    *

@@ -29,6 +29,8 @@ public record DeliveryOutcome(
     /** Another attempt follows. */
     DEFERRED,
     /** The delivery has failed for ever. */
-    BOUNCED
+    BOUNCED,
+    /** The mail was not sent, because the recipient is on the suppression list. */
+    SUPPRESSED
   }
 }

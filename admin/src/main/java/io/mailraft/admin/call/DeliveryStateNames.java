@@ -16,6 +16,7 @@ public final class DeliveryStateNames {
       case END_BOUNCED -> "bounced";
       case END_EXPIRED -> "expired";
       case END_CANCELLED -> "cancelled";
+      case END_SUPPRESSED -> "suppressed";
       case DELIVERY_STATE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
     };
   }

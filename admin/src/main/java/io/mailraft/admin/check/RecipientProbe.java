@@ -169,8 +169,9 @@ public final class RecipientProbe {
               var _,
               var _) ->
           new Result(Decision.REFUSED, zone, mx, reply, source, host, details);
-      case Outcome.Returned returned ->
-          new Result(Decision.NOT_ATTEMPTED, zone, mx, returned.reply(), "", "", Optional.empty());
+      case Outcome.Returned _, Outcome.Suppressed _ ->
+          new Result(
+              Decision.NOT_ATTEMPTED, zone, mx, outcome.get().reply(), "", "", Optional.empty());
     };
   }
 }

@@ -225,6 +225,7 @@ public final class WhyRpc {
           END_BOUNCED,
           END_EXPIRED,
           END_CANCELLED,
+          END_SUPPRESSED,
           DELIVERY_STATE_UNSPECIFIED,
           UNRECOGNIZED ->
           new Explanation(row, List.of(), List.of());

@@ -102,7 +102,7 @@ public final class ReceiverMetrics {
       case Outcome.Deferred _ -> count(outcome.receiver(), "deferred");
       case Outcome.Bounced _ -> count(outcome.receiver(), "bounced");
       case Outcome.Expired _ -> count(outcome.receiver(), "expired");
-      case Outcome.Returned _ -> {
+      case Outcome.Returned _, Outcome.Suppressed _ -> {
         // No attempt was made.
       }
     }

@@ -155,7 +155,7 @@ const Figures = ({ sum }) => html`
   <dl class="figures">
     <${Figure} label="Delivered" color="--delivered" value=${percent(rates.deliveryRate(sum))}>${plural(sum.delivered, "delivery", "deliveries")}<//>
     <${Figure} label="Attempts refused" color="--deferred" value=${percent(rates.refusalRate(sum))}>${number(sum.deferred)} deferred, ${number(sum.expired)} expired<//>
-    <${Figure} label="Bounced" color="--bounced" value=${percent(rates.bounceRate(sum))}>${plural(sum.bounced, "bounce")}<//>
+    <${Figure} label="Bounced" color="--bounced" value=${percent(rates.bounceRate(sum))}>${plural(sum.bounced, "bounce")}; ${number(sum.suppressed)} suppressed, not counted<//>
     <${Figure} label="Complaints" color="--accepted" value=${percent(rates.complaintRate(sum), 2)}>
       ${plural(sum.complained, "complaint")}, ${number(sum.unsubscribed)} unsubscribed
     <//>

@@ -23,7 +23,7 @@ const FILTERS = [
 ];
 
 const SINGLE = new Set(["subject", "olderThan", "newerThan"]);
-const STATES = ["queued", "claimed", "deferred", "held", "delivered", "bounced", "expired", "cancelled"];
+const STATES = ["queued", "claimed", "deferred", "held", "delivered", "bounced", "expired", "cancelled", "suppressed"];
 
 /** Returns the selection of the API for filters, which are objects like those for `link`. */
 export function toSelection(filters) {

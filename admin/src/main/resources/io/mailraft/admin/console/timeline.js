@@ -13,6 +13,7 @@ const TITLES = {
   released: () => "Released",
   retried: () => "Retried",
   cancelled: () => "Cancelled",
+  suppressed: () => "Not sent because of the suppression list",
   rescheduled: () => "Rescheduled",
   rerouted: (event) => html`Moved to the zone ${event.zone}`,
   prioritized: (event) => `Priority changed to ${event.priority}`,

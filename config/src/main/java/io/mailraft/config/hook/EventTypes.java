@@ -27,6 +27,7 @@ public final class EventTypes {
           "retried",
           "prioritized",
           "unsubscribed",
+          "suppressed",
           "domain-check-failed",
           "action-started",
           "action-ended",

@@ -36,8 +36,6 @@ public enum ReplyCategory implements RuleTrigger {
   SENDER_DNS,
   /** Any other reason. */
   OTHER,
-  /** This cluster sends no mail to the recipient, because it is on the suppression list. */
-  SUPPRESSED,
   /** No receiver refuses: a node cannot use the DKIM key that must sign the message. */
   SIGNING_FAILED
 }

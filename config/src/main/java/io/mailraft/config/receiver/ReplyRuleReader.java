@@ -51,8 +51,6 @@ public final class ReplyRuleReader {
       section.refuse("match", "missing; give an expression that is in the reply, like 'too many'");
     } else if (!section.has("category") && !section.has("action")) {
       section.refuse("match", "the rule changes nothing; add category or action");
-    } else if (category == ReplyCategory.SUPPRESSED) {
-      section.refuse("category", "suppressed is reserved for this cluster's suppression list");
     } else if (category == ReplyCategory.SIGNING_FAILED) {
       section.refuse("category", "signing_failed is reserved for this cluster's DKIM keys");
     }

@@ -46,7 +46,7 @@ final class ReplyRuleTest {
           { category: policy }                  | replies[0].match: missing; give an expression
           { match: full, category: ful }        | ful' is not one of recipient_unknown, mailbox_full
           { match: full, action: slow-down }    | slow-down' is not one of bounce, defer, switch_source
-          { match: full, category: suppressed } | suppressed is reserved
+          { match: full, category: signing_failed } | signing_failed is reserved
           { match: full, host: 'a b', action: defer } | a b' is not a domain
           { match: full, hosts: a.example, action: defer } | unknown key; did you mean host?
           """)

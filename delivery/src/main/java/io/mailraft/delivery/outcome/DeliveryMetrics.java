@@ -123,6 +123,8 @@ public final class DeliveryMetrics {
       case Outcome.Bounced bounced -> meters.bounced.increment();
       case Outcome.Expired expired -> meters.expired.increment();
       case Outcome.Returned returned -> meters.returned.increment();
+      case Outcome.Suppressed _ ->
+          throw new IllegalArgumentException("suppressed deliveries do not reach the engine");
     }
     if (!(outcome instanceof Outcome.Returned)) {
       meters.attempts.record(took);

@@ -37,7 +37,6 @@ record ReplyMeaning(ReplyCategory category, Optional<ReplyAction> action, HostLi
                   POLICY,
                   TLS_REQUIRED,
                   OTHER,
-                  SUPPRESSED,
                   SIGNING_FAILED ->
                   permanent ? ReplyAction.BOUNCE : ReplyAction.DEFER;
             });

@@ -22,6 +22,13 @@ record Explanation(String reason, String advice) {
    * @param postmaster address of the administrator
    */
   static Explanation of(StoredDelivery delivery, String postmaster) {
+    if (delivery.getState() == DeliveryState.END_SUPPRESSED) {
+      return new Explanation(
+          "The message was not sent, because this address is on the suppression list.",
+          "Check the address for typing errors. If it is correct, ask "
+              + postmaster
+              + " for the reason.");
+    }
     if (delivery.getState() == DeliveryState.END_CANCELLED) {
       return new Explanation(
           "An administrator cancelled the delivery.", "Ask " + postmaster + " for the reason.");
@@ -78,10 +85,6 @@ record Explanation(String reason, String advice) {
           new Explanation(
               "There is no mail server for this address.",
               "Check the part after the @ for typing errors.");
-      case SUPPRESSED ->
-          new Explanation(
-              "This address gets no mail from here, for example because earlier mail failed.",
-              "Ask " + postmaster + " to remove it from the suppression list.");
       case POLICY ->
           new Explanation(
               SERVER + "has a rule against this message.", "Ask the recipient in another way.");

@@ -88,6 +88,7 @@ final class NotificationStatus {
     // If an operator or the leader ended the delivery, the row has the time of that.
     if (delivery.getAttempts() > 0
         && delivery.getState() != DeliveryState.END_CANCELLED
+        && delivery.getState() != DeliveryState.END_SUPPRESSED
         && delivery.getState() != DeliveryState.END_EXPIRED) {
       field(fields, "Last-Attempt-Date", date(delivery.getLastMillis()));
     }

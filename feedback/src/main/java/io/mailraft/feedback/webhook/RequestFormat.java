@@ -229,7 +229,7 @@ final class RequestFormat {
   /** Returns the name of a category in ZoneMTA. */
   private static String category(ReplyCategory category) {
     return switch (category) {
-      case RECIPIENT_UNKNOWN, INACTIVE, SUPPRESSED -> "recipient";
+      case RECIPIENT_UNKNOWN, INACTIVE -> "recipient";
       case MAILBOX_FULL -> "capacity";
       case SPAM_CONTENT -> "spam";
       case IP_BLOCKLISTED -> "blacklist";

@@ -28,6 +28,8 @@ final class ResendEvents {
           "email.bounced",
           EventKind.EVENT_EXPIRED,
           "email.bounced",
+          EventKind.EVENT_SUPPRESSED,
+          "email.suppressed",
           EventKind.EVENT_COMPLAINED,
           "email.complained");
 
@@ -52,8 +54,7 @@ final class ResendEvents {
     ObjectNode data = data(event.message().id().toString(), envelope, recipients);
     String type = Objects.requireNonNull(TYPES.get(event.what().getKind()));
     String reply = event.what().getReply();
-    if (event.what().getCategory() == ReplyCategory.SUPPRESSED) {
-      type = "email.suppressed";
+    if (event.what().getKind() == EventKind.EVENT_SUPPRESSED) {
       data.putObject("suppressed").put("type", "OnAccountSuppressionList").put("message", reply);
     } else if (type.equals("email.bounced")) {
       ReplyCategory category = event.what().getCategory();

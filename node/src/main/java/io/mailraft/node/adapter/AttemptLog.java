@@ -45,7 +45,7 @@ final class AttemptLog {
           case Outcome.Expired end ->
               addRoute(line, claim, end.source(), end.host(), took)
                   .addKeyValue("category", end.category().id());
-          case Outcome.Returned returned -> line;
+          case Outcome.Returned _, Outcome.Suppressed _ -> line;
         };
     line.addKeyValue("reply", outcome.reply()).log(word(outcome));
   }

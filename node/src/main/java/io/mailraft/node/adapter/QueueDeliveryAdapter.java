@@ -285,6 +285,8 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               .setCategory(ReplyCategories.stored(category))
               .setSource(source)
               .setHost(host);
+      case Outcome.Suppressed(Claim _, String _, boolean optedOut) ->
+          report.setKind(OutcomeKind.SUPPRESSED).setOptedOut(optedOut);
       case Outcome.Returned(Claim _, String _, Outcome.Reassignment onward) -> {
         report.setKind(OutcomeKind.RETURNED);
         switch (onward) {

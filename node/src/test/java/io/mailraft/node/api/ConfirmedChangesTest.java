@@ -104,7 +104,7 @@ final class ConfirmedChangesTest {
     for (String id : ids) {
       Await.until(
           TestNode.TIMEOUT, id, () -> reader.http().get("/v1/messages/" + id).statusCode() == 200);
-      assertThat(reader.outcomes(id)).containsExactly("bounced");
+      assertThat(reader.outcomes(id)).containsExactly("suppressed");
     }
   }
 

@@ -61,10 +61,10 @@ class SuppressionApiTest extends SendApiCase {
     assertThat(json("POST", LIST, "{\"address\":\"Stop@One.Example\",\"reason\":\"complaint\"}"))
         .contains("\"address\":\"stop@one.example\"", "\"account\":\"*\"", "API client");
     String id = submit("stop@one.example", "go@one.example");
-    awaitState(id, "bounced");
+    awaitState(id, "suppressed");
     awaitState(id, "delivered");
     assertThat(message(id))
-        .contains("550 5.7.1 Not sent: stop@one.example", "\"category\":\"suppressed\"");
+        .contains("550 5.7.1 Not sent: stop@one.example", "\"type\":\"suppressed\"");
     assertThat(json("GET", LIST + "?address=stop@one.example", "")).contains("complaint");
     assertThat(json("GET", LIST + "/stop@one.example", "")).contains("complaint");
     assertThat(json("GET", LIST + "/go@one.example", "")).contains("NotFound");

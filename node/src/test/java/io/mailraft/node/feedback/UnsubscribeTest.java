@@ -161,7 +161,7 @@ class UnsubscribeTest {
 
   private void awaitSuppressed(String id) throws Exception {
     Await.until(
-        TIMEOUT, "a suppressed delivery", () -> events(id).contains("\"category\":\"suppressed\""));
+        TIMEOUT, "a suppressed delivery", () -> events(id).contains("\"type\":\"suppressed\""));
   }
 
   @Test

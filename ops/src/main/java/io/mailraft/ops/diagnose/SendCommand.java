@@ -35,7 +35,7 @@ public final class SendCommand extends AdminCommand implements Callable<Integer>
 
   /** Events after which the result of the first attempt is known. */
   private static final Set<String> RESULTS =
-      Set.of(DELIVERED, "deferred", "bounced", "expired", "cancelled", "held");
+      Set.of(DELIVERED, "deferred", "bounced", "expired", "cancelled", "suppressed", "held");
 
   @Parameters(index = "0", paramLabel = "TO", description = "Address of the recipient.")
   private String to = "";

@@ -35,7 +35,15 @@ import picocli.CommandLine.Parameters;
 final class MessageShowCommand extends AdminCommand implements Callable<Integer> {
   private static final List<String> ALL_STATES =
       List.of(
-          "queued", "claimed", "deferred", "held", "delivered", "bounced", "expired", "cancelled");
+          "queued",
+          "claimed",
+          "deferred",
+          "held",
+          "delivered",
+          "bounced",
+          "expired",
+          "cancelled",
+          "suppressed");
 
   /** Maximum number of deliveries. */
   private static final int SHOWN_MAX = 1_000;

@@ -224,13 +224,14 @@ public final class DeliveryHooks implements OutcomeSink {
           case Outcome.Delivered _ -> Result.DELIVERED;
           case Outcome.Deferred _, Outcome.Returned _ -> Result.DEFERRED;
           case Outcome.Bounced _, Outcome.Expired _ -> Result.BOUNCED;
+          case Outcome.Suppressed _ -> Result.SUPPRESSED;
         };
     String category =
         switch (outcome) {
           case Outcome.Deferred deferred -> deferred.category().id();
           case Outcome.Bounced bounced -> bounced.category().id();
           case Outcome.Expired expired -> expired.category().id();
-          case Outcome.Delivered _, Outcome.Returned _ -> "";
+          case Outcome.Delivered _, Outcome.Returned _, Outcome.Suppressed _ -> "";
         };
     return new DeliveryOutcome(
         claim.messageId(),

@@ -2,7 +2,6 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
-import io.mailraft.runtime.flow.AccountIds;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
@@ -44,8 +43,19 @@ public record SuppressionEntry(
 
   /** Returns whether the entry is in force, and stands for a complaint or an unsubscription. */
   boolean isByRecipient(long nowMillis) {
-    return !hasEnded(nowMillis)
-        && (stored.getReason().equals(COMPLAINT) || stored.getReason().equals(UNSUBSCRIBED));
+    return !hasEnded(nowMillis) && hasReasonOfRecipient();
+  }
+
+  private boolean hasReasonOfRecipient() {
+    return stored.getReason().equals(COMPLAINT) || stored.getReason().equals(UNSUBSCRIBED);
+  }
+
+  /**
+   * Returns whether the recipient does not want the mail. An entry for a list counts with any
+   * reason, because applications add such entries for their own unsubscriptions.
+   */
+  boolean isOptOut() {
+    return hasReasonOfRecipient() || !list.isEmpty();
   }
 
   /** Returns the reason of a suppressed delivery, in the form of an SMTP reply. */
@@ -61,17 +71,6 @@ public record SuppressionEntry(
     }
     if (!stored.getSource().isEmpty()) {
       text.append(", added by: ").append(stored.getSource());
-    }
-    text.append(". To remove the entry: mailraft suppression remove ").append(address);
-    if (!list.isEmpty()) {
-      text.append(" --list ").append(list);
-    }
-    if (!account.isEmpty()) {
-      text.append(" --account ")
-          .append(AccountIds.name(account))
-          .append(", or DELETE /v1/suppressions/")
-          .append(address)
-          .append(list.isEmpty() ? "" : "?list=" + list);
     }
     return text.toString();
   }

@@ -1,6 +1,5 @@
 package io.mailraft.policy.suppression;
 
-import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Filter between the queue and the delivery engine. Deliveries to suppressed recipients end as
- * bounced when this node claims them.
+ * suppressed when this node claims them.
  *
  * <p>The engine keeps claims that wait for a connection. If an entry is added that concerns one of
  * them, the claim returns to the queue, and the next claim ends the delivery. An attempt in
@@ -82,9 +81,7 @@ public final class SuppressionFilter implements KeyValueTable.Listener {
       if (entry.isEmpty()) {
         allowed.add(claim);
       } else {
-        refused.add(
-            new Outcome.Bounced(
-                claim, entry.get().refusal(), "", "", Optional.empty(), ReplyCategory.SUPPRESSED));
+        refused.add(new Outcome.Suppressed(claim, entry.get().refusal(), entry.get().isOptOut()));
       }
     }
     refused.forEach(outcome -> outcomes.report(outcome, Duration.ZERO));

@@ -166,7 +166,8 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   /**
-   * Returns the entry that forbids a delivery.
+   * Returns the entry that forbids a delivery. The wish of the recipient comes before other
+   * entries.
    *
    * @param account account of the message; empty if none
    * @param list list of the message; empty if none
@@ -182,7 +183,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
         .filter(filter::mayContain)
         .flatMap(key -> get(key).stream())
         .filter(entry -> !entry.hasEnded(clock.millis()))
-        .findFirst();
+        .reduce((first, next) -> next.isOptOut() && !first.isOptOut() ? next : first);
   }
 
   /** Returns the keys of the entries that would forbid a delivery, the widest scope first. */

@@ -80,7 +80,8 @@ public record MessageQuery(
     DELIVERED,
     BOUNCED,
     EXPIRED,
-    CANCELLED;
+    CANCELLED,
+    SUPPRESSED;
 
     /** Returns the state of a listed delivery. */
     public static State of(ListedDelivery listed) {
@@ -96,6 +97,7 @@ public record MessageQuery(
         case END_BOUNCED -> BOUNCED;
         case END_EXPIRED -> EXPIRED;
         case END_CANCELLED -> CANCELLED;
+        case END_SUPPRESSED -> SUPPRESSED;
         case DELIVERY_STATE_UNSPECIFIED, UNRECOGNIZED ->
             throw new IllegalArgumentException("unknown delivery state " + stored);
       };

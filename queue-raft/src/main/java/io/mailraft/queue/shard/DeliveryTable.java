@@ -819,7 +819,9 @@ final class DeliveryTable {
   private static String lastHost(
       StoredDelivery before, DeliveryState end, StoredEvent.Builder event) {
     boolean byOperator = !event.getOperation().isEmpty();
-    if (byOperator || (end == DeliveryState.END_DELIVERED && before.getNotify().isEmpty())) {
+    if (byOperator
+        || end == DeliveryState.END_SUPPRESSED
+        || (end == DeliveryState.END_DELIVERED && before.getNotify().isEmpty())) {
       return "";
     }
     return event.getHost().isEmpty() ? before.getHost() : event.getHost();
@@ -972,6 +974,7 @@ final class DeliveryTable {
           END_BOUNCED,
           END_EXPIRED,
           END_CANCELLED,
+          END_SUPPRESSED,
           DELIVERY_STATE_UNSPECIFIED,
           UNRECOGNIZED ->
           throw new ApplyException("delivery " + delivery + " is not open: " + row.getState());

@@ -54,7 +54,8 @@ final class MessageTable {
           DeliveryState.END_DELIVERED_VALUE,
           DeliveryState.END_BOUNCED_VALUE,
           DeliveryState.END_EXPIRED_VALUE,
-          DeliveryState.END_CANCELLED_VALUE);
+          DeliveryState.END_CANCELLED_VALUE,
+          DeliveryState.END_SUPPRESSED_VALUE);
 
   private final int shard;
   private final DeliveryTable deliveries;

@@ -598,6 +598,12 @@ final class ShardStateMachine implements ReplicatedState {
       case DELIVERED -> endClaimed(delivery, DeliveryState.END_DELIVERED, outcome, node, at, batch);
       case BOUNCED -> endClaimed(delivery, DeliveryState.END_BOUNCED, outcome, node, at, batch);
       case EXPIRED -> endClaimed(delivery, DeliveryState.END_EXPIRED, outcome, node, at, batch);
+      case SUPPRESSED -> {
+        deliveries.unclaim(delivery, batch);
+        StoredEvent.Builder event = StoredEvent.newBuilder().setReply(outcome.getReply());
+        Optional<NotificationKind> kind = outcome.getOptedOut() ? Optional.empty() : FAILURE;
+        end(delivery, DeliveryState.END_SUPPRESSED, event, kind, at, 0, batch);
+      }
       case DEFERRED -> {
         String zone = deliveries.defer(delivery, outcome, node, at, batch);
         traffic.ended(
@@ -651,7 +657,7 @@ final class ShardStateMachine implements ReplicatedState {
       int attempts,
       Batch batch) {
     StoredDelivery row = deliveries.end(delivery, end, event, at, attempts, batch);
-    if (end != DeliveryState.END_CANCELLED) {
+    if (end != DeliveryState.END_CANCELLED && end != DeliveryState.END_SUPPRESSED) {
       traffic.ended(
           row.getZone(),
           end == DeliveryState.END_DELIVERED

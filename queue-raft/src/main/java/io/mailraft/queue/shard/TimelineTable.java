@@ -239,6 +239,7 @@ final class TimelineTable {
       case END_BOUNCED -> EventKind.EVENT_BOUNCED;
       case END_EXPIRED -> EventKind.EVENT_EXPIRED;
       case END_CANCELLED -> EventKind.EVENT_CANCELLED;
+      case END_SUPPRESSED -> EventKind.EVENT_SUPPRESSED;
       case QUEUED, DELIVERY_DEFERRED, HELD, DELIVERY_STATE_UNSPECIFIED, UNRECOGNIZED ->
           throw new ApplyException("not a final state: " + end);
     };

@@ -144,8 +144,7 @@ final class SenderRates {
   }
 
   private Optional<String> reason(SenderRule rule, String account, Counts counts, long fromHour) {
-    // Suppressed deliveries reach no receiver.
-    long bounced = counts.get(Counter.BOUNCED) - counts.refusals(true, ReplyCategory.SUPPRESSED);
+    long bounced = counts.get(Counter.BOUNCED);
     long ended = counts.get(Counter.DELIVERED) + bounced;
     return switch (rule.when()) {
       case UNKNOWN_RECIPIENTS ->

@@ -54,8 +54,7 @@ public final class TrafficHistory {
           ReplyCategory.MAILBOX_FULL,
           ReplyCategory.INACTIVE,
           ReplyCategory.GREYLISTED,
-          ReplyCategory.MESSAGE_TOO_LARGE,
-          ReplyCategory.SUPPRESSED);
+          ReplyCategory.MESSAGE_TOO_LARGE);
 
   /** Number of results from which the state of a site is judged, unless they are too old. */
   private static final int JUDGED_RESULTS = 20;

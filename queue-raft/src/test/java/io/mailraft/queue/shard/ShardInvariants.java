@@ -226,6 +226,7 @@ final class ShardInvariants {
                     END_BOUNCED,
                     END_EXPIRED,
                     END_CANCELLED,
+                    END_SUPPRESSED,
                     DELIVERY_STATE_UNSPECIFIED,
                     UNRECOGNIZED ->
                     DeliveryCounts.ZERO;

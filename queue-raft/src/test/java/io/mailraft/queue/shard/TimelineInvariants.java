@@ -166,7 +166,7 @@ final class TimelineInvariants {
 
   private static boolean isEnd(StoredEvent event) {
     return switch (event.getKind()) {
-      case EVENT_DELIVERED, EVENT_BOUNCED, EVENT_EXPIRED, EVENT_CANCELLED -> true;
+      case EVENT_DELIVERED, EVENT_BOUNCED, EVENT_EXPIRED, EVENT_CANCELLED, EVENT_SUPPRESSED -> true;
       case EVENT_ACCEPTED,
           EVENT_DEFERRED,
           EVENT_HELD,

@@ -110,12 +110,12 @@ class SuppressionTest {
     return id.group(1);
   }
 
-  private void awaitBounce(String account, String id, String... texts) throws Exception {
+  private void awaitSuppressed(String account, String id, String... texts) throws Exception {
     String path = "/v1/messages/" + id;
     Await.until(
         ClusterRun.TIMEOUT,
-        "bounce of " + id,
-        () -> read(account, path).contains("\"state\":\"bounced\""));
+        "suppression of " + id,
+        () -> read(account, path).contains("\"state\":\"suppressed\""));
     assertThat(read(account, path)).contains(texts);
   }
 
@@ -128,14 +128,10 @@ class SuppressionTest {
   }
 
   @Test
-  void the_refusal_names_the_command_that_removes_the_entry() throws Exception {
+  void mail_is_suppressed_with_the_reason_until_the_entry_is_removed() throws Exception {
     run(0, "add", "Ada@Command.Example", "--reason", "asked by phone", "--expire", "90d");
     assertThat(run(0, "show", "ada@command.example")).contains("asked by phone", "@");
-    awaitBounce(
-        "shop",
-        send("shop", "ada@command.example"),
-        "reason: asked by phone",
-        "mailraft suppression remove ada@command.example");
+    awaitSuppressed("shop", send("shop", "ada@command.example"), "reason: asked by phone");
     assertThat(run(0, "remove", "ada@command.example")).isEqualTo("1 entry removed\n");
     assertThat(run(1, "show", "ada@command.example")).contains("is not suppressed");
     send("shop", "ada@command.example");
@@ -198,8 +194,10 @@ class SuppressionTest {
         .startsWith("0 entries removed\nOther entries still apply.")
         .containsPattern("ada@rights.example +shop ");
 
-    awaitBounce(
-        "shop", send("shop", "ada@rights.example"), "DELETE /v1/suppressions/ada@rights.example");
+    awaitSuppressed(
+        "shop",
+        send("shop", "ada@rights.example"),
+        "ada@rights.example is on the suppression list");
     send("news", "ada@rights.example");
     Await.until(ClusterRun.TIMEOUT, "delivery", () -> delivered.contains("ada@rights.example"));
     assertThat(call("operator", "DELETE", LIST + "/ada@rights.example?account=shop", "").body())

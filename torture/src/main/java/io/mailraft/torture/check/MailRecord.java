@@ -32,7 +32,7 @@ public final class MailRecord {
   private static final Duration DEADLINE_TOLERANCE = Duration.ofSeconds(25);
 
   private static final Set<String> FINAL_EVENTS =
-      Set.of("delivered", "bounced", "expired", "cancelled");
+      Set.of("delivered", "bounced", "expired", "cancelled", "suppressed");
 
   private final String id;
   private final MailKind kind;

@@ -8,7 +8,7 @@ import { Choice, Empty, Problem, State, Table, Text, Time, html, number } from "
 const ID = /^[0-9a-f]{18}$/;
 const DOMAIN = /^[^\s.]+\.\S+$/;
 const PAGE_SIZE = 50;
-const STATES = [["", "any"], "queued", ["claimed", "in progress"], "deferred", "held", "delivered", "bounced", "expired", "cancelled"];
+const STATES = [["", "any"], "queued", ["claimed", "in progress"], "deferred", "held", "delivered", "bounced", "expired", "cancelled", "suppressed"];
 
 /** Opens the message with this id, or searches for the text. */
 export function search(text) {

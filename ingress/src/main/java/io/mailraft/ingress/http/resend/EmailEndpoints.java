@@ -358,6 +358,9 @@ final class EmailEndpoints {
     if (states.contains(State.EXPIRED)) {
       return "failed";
     }
+    if (states.contains(State.SUPPRESSED)) {
+      return "suppressed";
+    }
     return states.contains(State.CANCELLED) ? "canceled" : "delivered";
   }
 

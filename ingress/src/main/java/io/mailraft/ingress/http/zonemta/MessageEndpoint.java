@@ -191,6 +191,7 @@ final class MessageEndpoint implements BlockingCalls.Call {
           END_BOUNCED,
           END_EXPIRED,
           END_CANCELLED,
+          END_SUPPRESSED,
           DELIVERY_STATE_UNSPECIFIED,
           UNRECOGNIZED ->
           throw new IllegalArgumentException("the delivery is not open");

@@ -119,6 +119,7 @@ public final class CountJournal {
       case EVENT_BOUNCED, EVENT_BOUNCE_REPORTED -> Optional.of(Counter.BOUNCED);
       case EVENT_EXPIRED -> Optional.of(Counter.EXPIRED);
       case EVENT_CANCELLED -> Optional.of(Counter.CANCELLED);
+      case EVENT_SUPPRESSED -> Optional.of(Counter.SUPPRESSED);
       case EVENT_COMPLAINED -> Optional.of(Counter.COMPLAINED);
       case EVENT_UNSUBSCRIBED -> Optional.of(Counter.UNSUBSCRIBED);
       default -> Optional.empty();

@@ -22,7 +22,7 @@ public final class Counts {
   /** Number of the ranges of times to delivery. */
   public static final int TIMES = TIMES_SECONDS.length + 1;
 
-  private static final int FIRST_TIME = 11;
+  private static final int FIRST_TIME = 12;
 
   /** Each category has a counter for bounces, and then one for deferrals. */
   private static final int FIRST_CATEGORY = FIRST_TIME + TIMES;
@@ -41,9 +41,10 @@ public final class Counts {
     CANCELLED(5),
     COMPLAINED(6),
     UNSUBSCRIBED(7),
-    BYTES(8),
-    WITH_TLS(9),
-    WITH_SIGNATURE(10);
+    SUPPRESSED(8),
+    BYTES(9),
+    WITH_TLS(10),
+    WITH_SIGNATURE(11);
 
     private final int position;
 
