@@ -33,13 +33,15 @@ public record SenderRule(
     Set<String> except) {
   private static final Duration DAY = Duration.ofDays(1);
   private static final Duration WITHIN_MIN = Duration.ofHours(1);
-  private static final Duration WITHIN_MAX = Duration.ofDays(7);
   private static final Duration FOR_MIN = Duration.ofSeconds(1);
   private static final Duration FOR_MAX = Duration.ofDays(30);
   private static final int RULES_MAX = 20;
   private static final int MINIMUM_MAX = 1_000_000_000;
   private static final int EXCEPT_MAX = 1_000;
   private static final TextForm NUMBER = TextForm.of("0-9.", 1, 8);
+
+  /** Limit of {@link #within}. */
+  public static final Duration WITHIN_MAX = Duration.ofDays(7);
 
   /** Rules for the triggers that a document does not mention. They only alert. */
   public static final List<SenderRule> BUILT_IN =
@@ -81,6 +83,17 @@ public record SenderRule(
 
   public SenderRule {
     except = Set.copyOf(except);
+  }
+
+  /** Returns whether the action changes mail. Such a rule counts only trusted evidence. */
+  public boolean isSanction() {
+    return action != Action.ALERT && action != Action.NOTHING;
+  }
+
+  /** Returns a rule with the same condition that only alerts. */
+  public SenderRule asAlert() {
+    return new SenderRule(
+        when, above, within, minimum, Action.ALERT, Optional.empty(), Optional.of(DAY), except);
   }
 
   private static SenderRule alert(Trigger when) {

@@ -166,7 +166,7 @@ public final class ReportProcessor {
                         ReportKind.OTHER_REPORT,
                         "",
                         ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
-    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read);
+    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read, false);
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
     if (next.isEmpty()) {
       return subject.get().message().id();

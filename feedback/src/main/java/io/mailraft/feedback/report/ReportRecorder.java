@@ -44,21 +44,26 @@ public final class ReportRecorder {
   }
 
   /**
-   * Records a complaint that did not arrive by mail.
+   * Records a complaint that the account or an operator has submitted. It counts as trusted.
    *
    * @param reason what the recipient has done, at most 900 characters
    * @throws QueueException if the result is unknown after a timeout
    */
   public void complaint(MessageSummary message, ListedDelivery delivery, String reason)
       throws QueueException {
-    record(message, delivery, "", new ParsedReport(ReportKind.COMPLAINT_REPORT, "", reason));
+    record(message, delivery, "", new ParsedReport(ReportKind.COMPLAINT_REPORT, "", reason), true);
   }
 
   /**
    * @param returnPath address to which the report was sent; empty if it did not arrive by mail
+   * @param trusted whether the report can lead to a sanction
    */
   void record(
-      MessageSummary message, ListedDelivery delivery, String returnPath, ParsedReport report)
+      MessageSummary message,
+      ListedDelivery delivery,
+      String returnPath,
+      ParsedReport report,
+      boolean trusted)
       throws QueueException {
     String recipient = delivery.delivery().getAddress();
     Optional<Classification> refusal =
@@ -82,17 +87,19 @@ public final class ReportRecorder {
                 .setHost(report.host())
                 .setCategory(category)
                 .setAddressUnknown(unknown)
-                .setToken(token(report))
+                .setToken(token(report, trusted))
+                .setTrusted(trusted)
                 .build());
     String id = message.id().toString();
     LOG.info(
-        "report received kind={} id={} seq={} recipient={} host={} category={} text=\"{}\"{}",
+        "report received kind={} id={} seq={} recipient={} host={} category={} trusted={} text=\"{}\"{}",
         report.kind(),
         id,
         delivery.seq(),
         recipient,
         report.host(),
         ReplyCategories.name(category),
+        trusted,
         report.reply(),
         known ? "" : ", timeline deleted");
     String account = SuppressionAccounts.of(message.envelope());
@@ -130,9 +137,12 @@ public final class ReportRecorder {
     return SmtpReply.find(text).orElseGet(() -> SmtpReply.parse("550 " + text));
   }
 
-  /** Returns a number that is equal for equal reports, and never 0. */
-  private static long token(ParsedReport report) {
-    byte[] hash = Hashing.sha256().hashString(report.toString(), UTF_8).asBytes();
+  /**
+   * Returns a number that is equal for equal reports, and never 0. A forged copy must not hide a
+   * trusted report.
+   */
+  private static long token(ParsedReport report, boolean trusted) {
+    byte[] hash = Hashing.sha256().hashString(report.toString() + trusted, UTF_8).asBytes();
     return ByteBuffer.wrap(hash).getLong() | 1;
   }
 }

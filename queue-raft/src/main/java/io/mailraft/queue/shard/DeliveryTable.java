@@ -374,11 +374,13 @@ final class DeliveryTable {
   /** Counts an event of a delivery whose message is open, or has its timeline. */
   private void count(
       DeliveryId delivery, StoredDelivery row, StoredEvent.Builder event, Batch batch) {
-    StoredMessage message =
-        MessageTable.find(delivery.message(), batch)
-            .or(() -> TimelineTable.findEnded(delivery.message(), batch))
-            .orElseThrow(() -> new ApplyException("missing row of message " + delivery.message()));
-    counts.add(message, row, event, batch);
+    counts.add(countedMessage(delivery, batch), row, event, batch);
+  }
+
+  private static StoredMessage countedMessage(DeliveryId delivery, Batch batch) {
+    return MessageTable.find(delivery.message(), batch)
+        .or(() -> TimelineTable.findEnded(delivery.message(), batch))
+        .orElseThrow(() -> new ApplyException("missing row of message " + delivery.message()));
   }
 
   private void trackZoneChange(DeliveryId delivery, StoredDelivery before, StoredDelivery after) {
@@ -867,19 +869,23 @@ final class DeliveryTable {
             .setAddressUnknown(report.getAddressUnknown())
             .setCategoryValue(report.getCategoryValue());
     int kindBit = 1 << report.getKindValue();
+    int trustedBit = report.getTrusted() ? kindBit << Short.SIZE : 0;
     byte[] key = ShardKeys.delivery(delivery);
     byte[] row =
         before.toBuilder()
             .setReportToken(report.getToken())
-            .setCountedReports(before.getCountedReports() | kindBit)
+            .setCountedReports(before.getCountedReports() | kindBit | trustedBit)
             .setEvents(
                 addEvent(delivery, before, TimelineTable.kind(report.getKind()), event, batch))
             .build()
             .toByteArray();
     batch.put(ShardKeys.DELIVERY, key, row);
-    // Otherwise one recipient could send reports until a rule suspends the account.
+    // A delivery counts once, however many reports arrive.
     if ((before.getCountedReports() & kindBit) == 0) {
       count(delivery, before, event, batch);
+    }
+    if ((trustedBit & ~before.getCountedReports()) != 0) {
+      counts.addTrusted(countedMessage(delivery, batch), before, event, batch);
     }
     if (!isOpen(before.getState())) {
       timelines.endedChanged(before.getSerializedSize(), row.length);

@@ -63,6 +63,10 @@ final class CountStore {
     return entries.list(NAMESPACE, dayKey(view, day) + "T", "", DAY_HOURS);
   }
 
+  WitnessTable witnesses(long hour) {
+    return new WitnessTable(entries, hour);
+  }
+
   /** Returns the entries whose sum is a day. */
   List<Row<StoredCounts>> wholeDay(View view, long day) {
     return day(view, day).map(List::of).orElseGet(() -> hours(view, day));

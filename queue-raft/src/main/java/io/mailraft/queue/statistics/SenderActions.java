@@ -230,10 +230,8 @@ public final class SenderActions implements KeyValueTable.Listener {
     Map<String, Row<StoredSenderAction>> stored = new HashMap<>();
     entries.all(NAMESPACE, "").forEach(row -> stored.put(row.key(), row));
     int room = Math.min(STARTS_MAX, ACTIONS_MAX - stored.size());
-    for (SenderRule rule : document.get().senderRules()) {
-      if (rule.action() == Action.NOTHING) {
-        continue;
-      }
+    for (SenderRates.Check check : SenderRates.checks(document.get().senderRules())) {
+      SenderRule rule = check.rule();
       Map<String, StoredSenderAction> last = new HashMap<>();
       stored.forEach(
           (key, row) -> {
@@ -242,7 +240,7 @@ public final class SenderActions implements KeyValueTable.Listener {
               last.put(account, row.value());
             }
           });
-      for (Violation violation : rates.violations(rule, last)) {
+      for (Violation violation : rates.violations(check, last)) {
         if (!isReplaced.test(violation.account()) && room-- > 0) {
           StoredSenderAction action = started(rule, violation);
           long revision =

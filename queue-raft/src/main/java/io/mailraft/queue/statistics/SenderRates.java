@@ -4,11 +4,14 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import io.mailraft.api.actions.StoredSenderAction;
-import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.stored.StoredWitness;
 import io.mailraft.config.feedback.SenderRule;
+import io.mailraft.config.feedback.SenderRule.Action;
+import io.mailraft.config.feedback.SenderRule.Trigger;
 import io.mailraft.config.value.Durations;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Counts.Counter;
+import io.mailraft.queue.shard.row.Evidence;
 import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,17 +20,24 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** Compares the recent mail of all accounts with rules. Belongs to one review. */
 final class SenderRates {
   /** Number of days with which a volume is compared. */
   private static final int HISTORY_DAYS = 30;
 
+  /** No single mailbox starts a sanction, however low the minimum of the rule is. */
+  private static final int SANCTION_MAILBOXES_MIN = 2;
+
   private final CountStore store;
   private final long nowHour;
 
   /** Counts by the first hour of a window, and by the id of the account. */
   private final Map<Long, Map<String, Counts>> windows = new HashMap<>();
+
+  /** Witnesses by hour and account. Only read if the events of an account exceed a rule. */
+  private final Map<Long, Map<String, List<StoredWitness>>> witnesses = new HashMap<>();
 
   /** Accepted deliveries on the busiest day, by the first day after the history, and by account. */
   private final LoadingCache<Long, Map<String, Long>> busiestDays;
@@ -38,6 +48,30 @@ final class SenderRates {
    * @param reason what was measured, as a sentence without the account
    */
   record Violation(String account, String reason) {}
+
+  /**
+   * Rule to apply.
+   *
+   * @param insteadOf rule for which this alert stands in if the evidence is too weak for its action
+   */
+  record Check(SenderRule rule, Optional<SenderRule> insteadOf) {}
+
+  /** Mail of an account that a rule counts: that after a time, in Unix milliseconds. */
+  private record Period(String account, Counts counts, long afterMillis) {}
+
+  /** Returns the checks for the rules of a document, in their order. */
+  static List<Check> checks(List<SenderRule> rules) {
+    List<Check> checks = new ArrayList<>();
+    for (SenderRule rule : rules) {
+      if (rule.isSanction() && rule.when() != Trigger.VOLUME) {
+        checks.add(new Check(rule.asAlert(), Optional.of(rule)));
+      }
+      if (rule.action() != Action.NOTHING) {
+        checks.add(new Check(rule, Optional.empty()));
+      }
+    }
+    return checks;
+  }
 
   /**
    * @param busiestDays result of {@link #historyCache}, which several reviews share
@@ -93,7 +127,10 @@ final class SenderRates {
    * @param last last action of this rule, by account. An account with an action that is not closed
    *     is skipped, and mail before the end of an action does not count again
    */
-  List<Violation> violations(SenderRule rule, Map<String, StoredSenderAction> last) {
+  List<Violation> violations(Check check, Map<String, StoredSenderAction> last) {
+    SenderRule rule = check.rule();
+    // Witnesses must not be older than the counts, or repeated events would count.
+    witnesses.clear();
     long fromHour = nowHour - rule.within().toHours();
     Map<String, Counts> afterEnd = afterEnd(last, fromHour);
     List<Violation> found = new ArrayList<>();
@@ -106,7 +143,12 @@ final class SenderRates {
                   || before.filter(action -> action.getClosedMillis() == 0).isPresent()) {
                 return;
               }
-              reason(rule, account, afterEnd.getOrDefault(account, all), fromHour)
+              Period period =
+                  new Period(
+                      account,
+                      afterEnd.getOrDefault(account, all),
+                      before.map(StoredSenderAction::getClosedMillis).orElse(0L));
+              reason(check, period, fromHour)
                   .ifPresent(reason -> found.add(new Violation(account, reason)));
             });
     return found;
@@ -143,29 +185,54 @@ final class SenderRates {
     return sums;
   }
 
-  private Optional<String> reason(SenderRule rule, String account, Counts counts, long fromHour) {
-    long bounced = counts.get(Counter.BOUNCED);
-    long ended = counts.get(Counter.DELIVERED) + bounced;
+  private Optional<String> reason(Check check, Period period, long fromHour) {
+    Optional<String> reason = reason(check.rule(), period, fromHour);
+    if (reason.isEmpty() || check.insteadOf().isEmpty()) {
+      return reason;
+    }
+    SenderRule sanction = check.insteadOf().get();
+    return reason(sanction, period, fromHour).isPresent()
+        ? Optional.empty()
+        : Optional.of(
+            "%s; the action %s did not start, because it needs several mailboxes and counts only reports from reports.trusted"
+                .formatted(reason.get(), sanction.action().id()));
+  }
+
+  private Optional<String> reason(SenderRule rule, Period period, long fromHour) {
+    boolean trusted = rule.isSanction();
+    Evidence bounces = trusted ? Evidence.TRUSTED_BOUNCE : Evidence.BOUNCE;
+    long delivered = period.counts().get(Counter.DELIVERED);
+    long ended = delivered + bounces.events(period.counts());
     return switch (rule.when()) {
       case UNKNOWN_RECIPIENTS ->
           share(
               rule,
-              counts.refusals(true, ReplyCategory.RECIPIENT_UNKNOWN),
+              period,
+              trusted ? Evidence.TRUSTED_UNKNOWN_RECIPIENT : Evidence.UNKNOWN_RECIPIENT,
               ended,
               "went to unknown recipients");
-      case BOUNCES -> share(rule, bounced, ended, "bounced");
+      case BOUNCES -> share(rule, period, bounces, ended, "bounced");
       case COMPLAINTS ->
           share(
               rule,
-              counts.get(Counter.COMPLAINED),
-              counts.get(Counter.DELIVERED),
+              period,
+              trusted ? Evidence.TRUSTED_COMPLAINT : Evidence.COMPLAINT,
+              delivered,
               "caused a complaint");
-      case VOLUME -> volume(rule, account, counts.get(Counter.ACCEPTED), fromHour);
+      case VOLUME ->
+          volume(rule, period.account(), period.counts().get(Counter.ACCEPTED), fromHour);
     };
   }
 
-  private static Optional<String> share(SenderRule rule, long part, long all, String what) {
-    return all < rule.minimum() || (double) part / all <= rule.above()
+  private Optional<String> share(
+      SenderRule rule, Period period, Evidence kind, long all, String what) {
+    long events = kind.events(period.counts());
+    if (all < rule.minimum() || (double) events / all <= rule.above()) {
+      return Optional.empty();
+    }
+    long part = mailboxes(period, kind, nowHour - rule.within().toHours());
+    return (double) part / all <= rule.above()
+            || (rule.isSanction() && part < SANCTION_MAILBOXES_MIN)
         ? Optional.empty()
         : Optional.of(
             String.format(
@@ -177,6 +244,26 @@ final class SenderRates {
                 what,
                 Durations.format(rule.within()),
                 100 * rule.above()));
+  }
+
+  /** Returns the number of events of a kind, without the repeated ones of each mailbox. */
+  private long mailboxes(Period period, Evidence kind, long fromHour) {
+    IntStream.Builder hashes = IntStream.builder();
+    long withoutWitness = kind.events(period.counts());
+    long firstHour = Math.max(fromHour, period.afterMillis() / CountStore.HOUR_MILLIS);
+    for (long hour = firstHour; hour <= nowHour; hour++) {
+      for (StoredWitness stored :
+          witnesses
+              .computeIfAbsent(hour, missing -> store.witnesses(missing).stored())
+              .getOrDefault(period.account(), List.of())) {
+        if (kind.isIn(stored.getWitness())
+            && hour * CountStore.HOUR_MILLIS + stored.getLastMillis() > period.afterMillis()) {
+          hashes.add(stored.getWitness().getMailbox());
+          withoutWitness -= stored.getEvents();
+        }
+      }
+    }
+    return hashes.build().sorted().distinct().count() + Math.max(0, withoutWitness);
   }
 
   /** An account without earlier mail has no usual volume. Its quota limits it. */

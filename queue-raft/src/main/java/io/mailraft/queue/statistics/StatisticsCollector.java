@@ -167,6 +167,7 @@ public final class StatisticsCollector {
     }
     long hour = shardsByHour.firstKey();
     Hour counts = new Hour();
+    WitnessTable witnesses = store.witnesses(hour);
     for (int shard : shardsByHour.firstEntry().getValue()) {
       int[] rows = {0};
       // An interrupted read could end within an entry, so its exception ends this run.
@@ -178,11 +179,14 @@ public final class StatisticsCollector {
               return false;
             }
             row.getTalliesList().forEach(counts::add);
+            row.getTalliesList().forEach(tally -> witnesses.add(tally, row.getStampMillis()));
             next.set(shard, index + 1);
             return true;
           });
     }
-    var _ = write(positions, next, changes(hour, counts));
+    List<EntryChange> changes = new ArrayList<>(changes(hour, counts));
+    witnesses.change().ifPresent(changes::add);
+    var _ = write(positions, next, changes);
   }
 
   /**
@@ -308,7 +312,9 @@ public final class StatisticsCollector {
         return true;
       }
     }
-    return false;
+    List<EntryChange> outdated =
+        WitnessTable.outdated(entries, clock.millis() / CountStore.HOUR_MILLIS);
+    return !outdated.isEmpty() && write(positions, nextIndexes(positions), outdated);
   }
 
   /**

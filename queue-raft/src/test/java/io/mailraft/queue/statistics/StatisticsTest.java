@@ -9,8 +9,12 @@ import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.SampleStatistics;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.stored.StoredWitness;
+import io.mailraft.api.stored.Tally;
+import io.mailraft.api.stored.Witness;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
@@ -19,6 +23,7 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.shard.row.Evidence;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.testkit.cluster.Await;
 import java.nio.ByteBuffer;
@@ -269,5 +274,37 @@ class StatisticsTest {
         .extracting(action -> action.getAccount() + ": " + action.getReason())
         .isEqualTo(
             "stolen:1: 6,000 deliveries were accepted within 1d; the busiest of the 30 days before had 200");
+  }
+
+  private static Tally bounce(String account, int mailbox) {
+    return Tally.newBuilder()
+        .setAccount(account)
+        .addWitnesses(Witness.newBuilder().setMailbox(mailbox).setKinds(Evidence.BOUNCE.bit()))
+        .build();
+  }
+
+  @Test
+  void a_flood_of_bounces_displaces_neither_other_accounts_nor_a_repeating_mailbox()
+      throws Exception {
+    long hour = now.toEpochMilli() / CountStore.HOUR_MILLIS;
+    KeyValueStore entries = queue.entries();
+    for (int write = 0; write < 2; write++) {
+      WitnessTable table = new WitnessTable(entries, hour);
+      table.add(bounce("shop:1", 7), now.toEpochMilli());
+      for (int i = 0; i < 20_000; i++) {
+        table.add(bounce("flood:1", i % 1_000 == 0 ? -1 : i), now.toEpochMilli());
+      }
+      EntryChange change = table.change().orElseThrow();
+      assertThat(change.getValue().size()).isLessThanOrEqualTo(WitnessTable.BYTES_MAX);
+      assertThat(entries.write(List.of(change))).isTrue();
+    }
+    Map<String, List<StoredWitness>> stored = new WitnessTable(entries, hour).stored();
+    assertThat(stored.get("shop:1")).extracting(StoredWitness::getEvents).containsExactly(2);
+    assertThat(stored.get("flood:1"))
+        .filteredOn(witness -> witness.getWitness().getMailbox() == -1)
+        .extracting(StoredWitness::getEvents)
+        .containsExactly(40);
+    assertThat(WitnessTable.outdated(entries, hour + 7 * 24)).isEmpty();
+    assertThat(WitnessTable.outdated(entries, hour + 8 * 24)).hasSize(1);
   }
 }

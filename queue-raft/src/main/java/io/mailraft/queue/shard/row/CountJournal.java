@@ -3,6 +3,7 @@ package io.mailraft.queue.shard.row;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.TrimCounts;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
@@ -11,13 +12,16 @@ import io.mailraft.api.stored.StoredEventOrBuilder;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.api.stored.StoredTallies;
 import io.mailraft.api.stored.Tally;
+import io.mailraft.api.stored.Witness;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.Counts.Counter;
+import io.mailraft.queue.shard.row.Counts.Trusted;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +43,7 @@ public final class CountJournal {
   private static final String UNSIGNED = "unsigned:";
 
   /** In the order of the events, which is the same on every replica. */
-  private final Map<Key, Counts> tallies = new LinkedHashMap<>();
+  private final Map<Key, OpenTally> tallies = new LinkedHashMap<>();
 
   private AppliedPosition at = AppliedPosition.START;
   private int part;
@@ -52,6 +56,16 @@ public final class CountJournal {
       String source,
       String receiver) {}
 
+  private record OpenTally(Counts counts, List<Witness> witnesses) {
+    /** Adds the mailbox of a delivery, with bits of {@link Evidence}. Ignores 0. */
+    void witness(StoredDelivery delivery, int kinds) {
+      if (kinds != 0) {
+        witnesses.add(
+            Witness.newBuilder().setMailbox(Evidence.mailbox(delivery)).setKinds(kinds).build());
+      }
+    }
+  }
+
   /** Starts a log entry. */
   public void begin(AppliedPosition entry) {
     at = entry;
@@ -61,7 +75,7 @@ public final class CountJournal {
 
   /** Counts a delivery of a new message. */
   public void accepted(Envelope envelope, String zone, Batch batch) {
-    counts(envelope, zone, "", "", batch).add(Counter.ACCEPTED, 1);
+    tally(envelope, zone, "", "", batch).counts().add(Counter.ACCEPTED, 1);
   }
 
   /**
@@ -75,16 +89,11 @@ public final class CountJournal {
     if (counter.isEmpty()) {
       return;
     }
-    // A report concerns the last attempt.
-    boolean isReport = event.getNumber() == 0 && delivery.getState() == DeliveryState.END_DELIVERED;
-    Counts counts =
-        counts(
-            message.getEnvelope(),
-            event.getZone(),
-            isReport ? delivery.getSource() : event.getSource(),
-            delivery.getReceiver(),
-            batch);
-    counts.add(counter.get(), 1);
+    OpenTally tally = tally(message, delivery, event, batch);
+    Counts counts = tally.counts().add(counter.get(), 1);
+    int kinds = evidence(event);
+    boolean isSeenByNode = event.getKind() == EventKind.EVENT_BOUNCED;
+    tally.witness(delivery, isSeenByNode ? kinds | countTrusted(counts, kinds) : kinds);
     if (counter.get() == Counter.BOUNCED || counter.get() == Counter.DEFERRED) {
       counts.addRefusals(counter.get() == Counter.BOUNCED, event.getCategoryValue(), 1);
     } else if (counter.get() == Counter.DELIVERED) {
@@ -104,10 +113,54 @@ public final class CountJournal {
     }
   }
 
+  /**
+   * Counts a report as trusted. {@link #add} counts the event itself, possibly for an earlier
+   * report that was not trusted.
+   */
+  public void addTrusted(
+      StoredMessage message, StoredDelivery delivery, StoredEventOrBuilder event, Batch batch) {
+    int kinds = evidence(event);
+    if (kinds != 0) {
+      OpenTally tally = tally(message, delivery, event, batch);
+      tally.witness(delivery, countTrusted(tally.counts(), kinds));
+    }
+  }
+
+  /** Returns the bits of the kinds of {@link Evidence} of an event, regardless of trust. */
+  private static int evidence(StoredEventOrBuilder event) {
+    return switch (event.getKind()) {
+      case EVENT_COMPLAINED -> Evidence.COMPLAINT.bit();
+      case EVENT_BOUNCED, EVENT_BOUNCE_REPORTED ->
+          event.getCategory() == ReplyCategory.RECIPIENT_UNKNOWN
+              ? Evidence.BOUNCE.bit() | Evidence.UNKNOWN_RECIPIENT.bit()
+              : Evidence.BOUNCE.bit();
+      default -> 0;
+    };
+  }
+
+  /** Counts some kinds of evidence as trusted, and returns the bits of their trusted kinds. */
+  private static int countTrusted(Counts counts, int kinds) {
+    int trusted = 0;
+    if ((kinds & Evidence.COMPLAINT.bit()) != 0) {
+      counts.add(Trusted.COMPLAINTS, 1);
+      trusted |= Evidence.TRUSTED_COMPLAINT.bit();
+    }
+    if ((kinds & Evidence.BOUNCE.bit()) != 0) {
+      counts.add(Trusted.BOUNCES, 1);
+      trusted |= Evidence.TRUSTED_BOUNCE.bit();
+    }
+    if ((kinds & Evidence.UNKNOWN_RECIPIENT.bit()) != 0) {
+      counts.add(Trusted.UNKNOWN_RECIPIENTS, 1);
+      trusted |= Evidence.TRUSTED_UNKNOWN_RECIPIENT.bit();
+    }
+    return trusted;
+  }
+
   /** Counts an unsubscription whose message is no longer known. Ignores other events. */
   public void add(AddClusterEvent event, Batch batch) {
     if (event.getKind() == ClusterEventKind.LATE_UNSUBSCRIBE) {
-      counts(Envelope.newBuilder().setUser(event.getAccountId()).build(), "", "", "", batch)
+      tally(Envelope.newBuilder().setUser(event.getAccountId()).build(), "", "", "", batch)
+          .counts()
           .add(Counter.UNSUBSCRIBED, 1);
     }
   }
@@ -126,7 +179,19 @@ public final class CountJournal {
     };
   }
 
-  private Counts counts(
+  private OpenTally tally(
+      StoredMessage message, StoredDelivery delivery, StoredEventOrBuilder event, Batch batch) {
+    // A report concerns the last attempt.
+    boolean isReport = event.getNumber() == 0 && delivery.getState() == DeliveryState.END_DELIVERED;
+    return tally(
+        message.getEnvelope(),
+        event.getZone(),
+        isReport ? delivery.getSource() : event.getSource(),
+        delivery.getReceiver(),
+        batch);
+  }
+
+  private OpenTally tally(
       Envelope envelope, String zone, String source, String receiver, Batch batch) {
     if (tallies.size() >= TALLIES_MAX) {
       write(batch);
@@ -139,7 +204,7 @@ public final class CountJournal {
     return tallies.computeIfAbsent(
         new Key(
             account, envelope.getSenderDomain(), envelope.getTagsList(), zone, source, receiver),
-        _ -> new Counts());
+        _ -> new OpenTally(new Counts(), new ArrayList<>()));
   }
 
   /** Writes the counts since the last call. Must be called at the end of an entry. */
@@ -149,7 +214,7 @@ public final class CountJournal {
     }
     StoredTallies.Builder row = StoredTallies.newBuilder().setStampMillis(at.stampMillis());
     tallies.forEach(
-        (key, counts) ->
+        (key, tally) ->
             row.addTallies(
                 Tally.newBuilder()
                     .setAccount(key.account())
@@ -158,7 +223,8 @@ public final class CountJournal {
                     .setZone(key.zone())
                     .setSource(key.source())
                     .setReceiver(key.receiver())
-                    .setCounts(counts.toByteString())));
+                    .setCounts(tally.counts().toByteString())
+                    .addAllWitnesses(tally.witnesses())));
     tallies.clear();
     byte[] key =
         ByteBuffer.allocate(Long.BYTES + Integer.BYTES).putLong(at.index()).putInt(part++).array();

@@ -22,7 +22,9 @@ public final class Counts {
   /** Number of the ranges of times to delivery. */
   public static final int TIMES = TIMES_SECONDS.length + 1;
 
-  private static final int FIRST_TIME = 12;
+  private static final int FIRST_TRUSTED = 12;
+
+  private static final int FIRST_TIME = FIRST_TRUSTED + 3;
 
   /** Each category has a counter for bounces, and then one for deferrals. */
   private static final int FIRST_CATEGORY = FIRST_TIME + TIMES;
@@ -53,6 +55,19 @@ public final class Counts {
     }
   }
 
+  /** Counters of trusted {@link Evidence}. The admin API does not show them. */
+  public enum Trusted {
+    COMPLAINTS(0),
+    BOUNCES(1),
+    UNKNOWN_RECIPIENTS(2);
+
+    private final int position;
+
+    Trusted(int number) {
+      this.position = FIRST_TRUSTED + number;
+    }
+  }
+
   /** Returns the counts in a stored form. */
   public static Counts of(ByteString stored) {
     return new Counts().add(stored);
@@ -60,6 +75,15 @@ public final class Counts {
 
   public long get(Counter counter) {
     return values[counter.position];
+  }
+
+  public long get(Trusted counter) {
+    return values[counter.position];
+  }
+
+  public Counts add(Trusted counter, long count) {
+    values[counter.position] += count;
+    return this;
   }
 
   public Counts add(Counter counter, long count) {
