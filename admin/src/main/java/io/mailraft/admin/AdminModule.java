@@ -174,8 +174,7 @@ public final class AdminModule {
             new DiagnosticsService(
                 context.config(),
                 context.router(),
-                policy.access().authenticator(),
-                recipientProbe,
+                policy.access().authenticator(), queue.senderActions(), recipientProbe,
                 context.replies(),
                 rewritingTrial()),
             new QueueAdminService(queue, context.clock()),

@@ -1,5 +1,10 @@
 package io.mailraft.admin;
 
+import io.mailraft.admin.call.ActionMessages;
+import io.mailraft.api.admin.EndActionsResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.DismissAlertsResponse;
+import io.mailraft.api.admin.DismissAlertsRequest;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
@@ -129,11 +134,11 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .forEach(
             (target, suspension) ->
                 status.addSuspensions(SuspensionRpcs.message(target, suspension)));
-    queue.actions().active().forEach(action -> status.addActions(SuspensionRpcs.message(action)));
+    queue.actions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
     queue
         .senderActions()
         .active()
-        .forEach(action -> status.addActions(SuspensionRpcs.message(action)));
+        .forEach(action -> status.addActions(ActionMessages.of(action)));
     status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
     status.setTolerance(ToleranceReport.of(status.build()));
     observer.onNext(status.build());
@@ -296,6 +301,16 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void resume(ResumeRequest request, StreamObserver<ResumeResponse> observer) {
     respond(observer, () -> suspensions.resume(request));
+  }
+
+  @Override
+  public void dismissAlerts(DismissAlertsRequest request, StreamObserver<DismissAlertsResponse> observer) {
+    respond(observer, () -> suspensions.dismissAlerts(request));
+  }
+
+  @Override
+  public void endActions(EndActionsRequest request, StreamObserver<EndActionsResponse> observer) {
+    respond(observer, () -> suspensions.endActions(request));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.mailraft.admin;
 
+import io.mailraft.queue.statistics.SenderActions;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
@@ -32,7 +33,8 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private final MailraftConfig config;
   private final Supplier<Router> router;
   private final Authenticator accounts;
-  private final ProbeRpc probe;
+  private final SenderActions senderActions;
+private final ProbeRpc probe;
   private final ReplyRpc replies;
   private final RewritingRpc rewriting;
 
@@ -46,13 +48,13 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   DiagnosticsService(
       MailraftConfig config,
       Supplier<Router> router,
-      Authenticator accounts,
-      RecipientProbe probe,
+      Authenticator accounts, SenderActions senderActions, RecipientProbe probe,
       RuleClassifier replies,
       RewritingRpc rewriting) {
     this.config = config;
     this.router = router;
     this.accounts = accounts;
+this.senderActions = senderActions;
     this.probe = new ProbeRpc(probe);
     this.replies = new ReplyRpc(replies);
     this.rewriting = rewriting;
@@ -63,7 +65,7 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
     respond(
         observer,
         () ->
-            new RouteRpc(config.smtp(), router.get(), accounts::account, accounts::reservations)
+            new RouteRpc(config.smtp(), router.get(), accounts::account, accounts::reservations, senderActions::probation)
                 .handle(request));
   }
 

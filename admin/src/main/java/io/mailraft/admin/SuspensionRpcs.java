@@ -1,5 +1,13 @@
 package io.mailraft.admin;
 
+import java.util.stream.Stream;
+import io.mailraft.config.feedback.SenderRule;
+import io.mailraft.admin.call.ActionMessages;
+import io.mailraft.api.admin.ActionSelection;
+import io.mailraft.api.admin.EndActionsResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.DismissAlertsResponse;
+import io.mailraft.api.admin.DismissAlertsRequest;
 import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ResumeRequest;
@@ -28,7 +36,7 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls of the admin API that suspend and resume delivery. Errors are gRPC statuses. */
+/** Calls of the admin API that suspend and resume delivery, and that end automatic actions. Errors are gRPC statuses. */
 final class SuspensionRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(SuspensionRpcs.class);
 
@@ -105,71 +113,106 @@ final class SuspensionRpcs {
     RequestTexts.check(request.getAuthor(), request.getReason());
     SuspensionTarget target = targets.read(request.getTarget());
     Optional<Suspension> previous = suspensions.find(target);
-    // Automatic actions also concern addresses that are in no pool.
-    if (previous.isEmpty() && actions.active().stream().noneMatch(concerns(target))) {
-      targets.checkExists(target);
+    Predicate<AutomaticAction> concerned = concerns(target);
+    if (previous.isEmpty()) {
+      checkExists(target);
     }
-    String why = "ended by " + request.getAuthor() + ": " + request.getReason();
     // First, so that the action does not suspend the account again.
-    List<AutomaticAction> ended = new ArrayList<>();
-    if (target.kind() == SuspensionTarget.Kind.ACCOUNT) {
-      senderActions.end(target.name(), why).forEach(action -> ended.add(message(action)));
-    }
-    boolean changed = suspensions.resume(target) || previous.isPresent();
+    boolean changed =
+        !end(concerned.and(SuspensionRpcs::isSuspension), request.getAuthor(), request.getReason())
+            .isEmpty();
+    changed |= suspensions.resume(target) || previous.isPresent();
     if (changed) {
       LOG.info(
           "resumed target=\"{}\" author=\"{}\" reason=\"{}\"",
           target,
           request.getAuthor(),
           request.getReason());
-    }
-    actions.end(concerns(target), why).forEach(action -> ended.add(message(action)));
-    if (changed || !ended.isEmpty()) {
       selectionOperations.retryResumed(target, request.getAuthor(), request.getReason());
     }
-    ResumeResponse.Builder answer =
-        ResumeResponse.newBuilder().setChanged(changed || !ended.isEmpty());
+    ResumeResponse.Builder answer = ResumeResponse.newBuilder().setChanged(changed);
     previous.ifPresent(suspension -> answer.setSuspension(message(target, suspension)));
-    return answer.addAllEnded(ended).build();
+    return answer
+        .addAllRemaining(active().filter(concerned.and(SuspensionRpcs::isRestriction)).toList())
+        .build();
   }
 
-  /** Returns which automatic actions end if the target is resumed. */
-  private static Predicate<ReceiverAction> concerns(SuspensionTarget target) {
+  DismissAlertsResponse dismissAlerts(DismissAlertsRequest request) throws QueueException {
+    RequestTexts.check(request.getAuthor(), request.getReason());
+    Predicate<AutomaticAction> alerts = filter(request.getSelection()).and(SuspensionRpcs::isAlert);
+    return DismissAlertsResponse.newBuilder()
+        .addAllDismissed(end(alerts, request.getAuthor(), request.getReason()))
+        .build();
+  }
+
+  EndActionsResponse endActions(EndActionsRequest request) throws QueueException {
+    RequestTexts.check(request.getAuthor(), request.getReason());
+    List<AutomaticAction> ended =
+        end(
+            filter(request.getSelection()).and(SuspensionRpcs::isRestriction),
+            request.getAuthor(),
+            request.getReason());
+    if (!ended.isEmpty()) {
+      selectionOperations.retryResumed(
+          targets.read(request.getSelection()).getFirst(), request.getAuthor(), request.getReason());
+    }
+    return EndActionsResponse.newBuilder().addAllEnded(ended).build();
+  }
+
+  private static boolean isAlert(AutomaticAction action) {
+    return action.getAction().equals(SenderRule.Action.ALERT.id());
+  }
+
+  private static boolean isSuspension(AutomaticAction action) {
+    return !action.getAccount().isEmpty()
+        && action.getAction().equals(SenderRule.Action.SUSPEND.id());
+  }
+
+  private static boolean isRestriction(AutomaticAction action) {
+    return !isAlert(action) && !isSuspension(action);
+  }
+
+  private Stream<AutomaticAction> active() {
+    return Stream.concat(
+        actions.active().stream().map(ActionMessages::of),
+        senderActions.active().stream().map(ActionMessages::of));
+  }
+
+  private List<AutomaticAction> end(Predicate<AutomaticAction> filter, String author, String reason)
+      throws QueueException {
+    String why = "ended by " + author + ": " + reason;
+    return Stream.concat(
+            actions.end(action -> filter.test(ActionMessages.of(action)), why).stream()
+                .map(ActionMessages::of),
+            senderActions.end(action -> filter.test(ActionMessages.of(action)), why).stream()
+                .map(ActionMessages::of))
+        .toList();
+  }
+
+  private Predicate<AutomaticAction> filter(ActionSelection selection) {
+    Predicate<AutomaticAction> filter =
+        action -> selection.getId().isEmpty() || selection.getId().equals(action.getId());
+    for (SuspensionTarget target : targets.read(selection)) {
+      checkExists(target);
+      filter = filter.and(concerns(target));
+    }
+    return filter;
+  }
+
+  /** Automatic actions also concern addresses that are in no pool. */
+  private void checkExists(SuspensionTarget target) {
+    if (active().noneMatch(concerns(target))) {
+      targets.checkExists(target);
+    }
+  }
+
+  private static Predicate<AutomaticAction> concerns(SuspensionTarget target) {
     return switch (target.kind()) {
-      case SITE -> action -> SitePattern.withoutPort(action.site()).equals(target.name());
-      case SOURCE -> action -> action.source().equals(target.name());
-      case ZONE, DOMAIN, ACCOUNT -> _ -> false;
+      case SITE -> action -> SitePattern.withoutPort(action.getSite()).equals(target.name());
+      case SOURCE -> action -> action.getSource().equals(target.name());
+      case ACCOUNT -> action -> action.getAccount().equals(target.name());
+      case ZONE, DOMAIN -> _ -> false;
     };
-  }
-
-  /** Converts an automatic action to its message of the API. */
-  static AutomaticAction message(ReceiverAction action) {
-    return AutomaticAction.newBuilder()
-        .setAction(action.rule().action().id())
-        .setZone(action.zone())
-        .setSite(action.site())
-        .setSource(action.source())
-        .setSender(action.sender().map(Sender::describe).orElse(""))
-        .setCategory(action.rule().when().id())
-        .setReply(action.reply())
-        .setRate(action.rate().map(Rate::toString).orElse(""))
-        .setNextZone(action.rule().zone().orElse(""))
-        .setSinceMillis(action.sinceMillis())
-        .setUntilMillis(action.untilMillis())
-        .build();
-  }
-
-  /** Converts an automatic action for an account to its message of the API. */
-  static AutomaticAction message(StoredSenderAction action) {
-    return AutomaticAction.newBuilder()
-        .setAction(action.getAction())
-        .setAccount(AccountIds.name(action.getAccount()))
-        .setCategory(action.getTrigger())
-        .setReply(action.getReason())
-        .setNextZone(action.getZone())
-        .setSinceMillis(action.getSinceMillis())
-        .setUntilMillis(action.getUntilMillis())
-        .build();
   }
 
   /** Converts a suspension to its message of the API. */

@@ -1,5 +1,7 @@
 package io.mailraft.admin;
 
+import java.util.ArrayList;
+import io.mailraft.api.admin.ActionSelection;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.mailraft.api.admin.Target;
@@ -48,6 +50,23 @@ final class SuspensionTargets {
       case KIND_NOT_SET ->
           throw invalid("target: one of zone, domain, site, source and account is required");
     };
+  }
+
+  /** Returns the account of a selection, or else its site, its source or both, in this order. */
+  List<SuspensionTarget> read(ActionSelection selection) {
+    List<SuspensionTarget> named = new ArrayList<>();
+    if (!selection.getSite().isEmpty()) {
+      named.add(new SuspensionTarget(Kind.SITE, site(selection.getSite())));
+    }
+    if (!selection.getSource().isEmpty()) {
+      named.add(new SuspensionTarget(Kind.SOURCE, source(selection.getSource())));
+    }
+    if (named.isEmpty() == selection.getAccount().isEmpty()) {
+      throw invalid("selection: give an account, or else a site, a source or both");
+    }
+    return named.isEmpty()
+        ? List.of(new SuspensionTarget(Kind.ACCOUNT, account(selection.getAccount())))
+        : named;
   }
 
   /** Returns the hosts of a site. {@code mailraft status} shows sites with their ports. */

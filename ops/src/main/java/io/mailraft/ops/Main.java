@@ -1,5 +1,6 @@
 package io.mailraft.ops;
 
+import io.mailraft.ops.message.ActionCommand;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.ops.account.AccountCommand;
@@ -70,6 +71,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ConfigCommand.class,
       SuspendCommand.class,
       ResumeCommand.class,
+      ActionCommand.class,
       QuotaCommand.class,
       SuppressionCommand.class,
       AccountCommand.class,

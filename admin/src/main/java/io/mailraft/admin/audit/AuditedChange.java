@@ -1,5 +1,7 @@
 package io.mailraft.admin.audit;
 
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.DismissAlertsRequest;
 import static java.util.Objects.requireNonNull;
 
 import com.google.api.AnnotationsProto;
@@ -91,6 +93,10 @@ record AuditedChange(String action, String target, String settings, String reaso
           Optional.of(change("suspend", fields(suspend.getTarget()), suspend));
       case ResumeRequest resume ->
           Optional.of(change("resume", fields(resume.getTarget()), resume));
+      case DismissAlertsRequest dismiss ->
+          Optional.of(change(words(call.method()), fields(dismiss.getSelection()), dismiss));
+      case EndActionsRequest end ->
+          Optional.of(change(words(call.method()), fields(end.getSelection()), end));
       case ChangeMessageRequest message -> {
         String target =
             "message " + message.getId() + (message.getSeq() == 0 ? "" : " " + message.getSeq());

@@ -1,5 +1,6 @@
 package io.mailraft.admin.diagnose;
 
+import io.mailraft.api.actions.StoredSenderAction;
 import com.google.re2j.Pattern;
 import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
@@ -41,16 +42,20 @@ public final class RouteRpc {
   private final Router router;
   private final Function<String, Account> accounts;
   private final Supplier<Optional<Reservations>> reserved;
+  private final Function<String, Optional<StoredSenderAction>> probations;
 
   /**
    * @param accounts returns the account with a name, or one with the defaults
    * @param reserved returns the zones that accounts have; empty before the node has read them
+   * @param probations returns the automatic action that decides the zone of the account with an id
    */
   public RouteRpc(
       List<SmtpConfig> listeners,
       Router router,
       Function<String, Account> accounts,
-      Supplier<Optional<Reservations>> reserved) {
+      Supplier<Optional<Reservations>> reserved,
+Function<String, Optional<StoredSenderAction>> probations) {
+this.probations = probations;
     this.listeners = listeners;
     this.router = router;
     this.accounts = accounts;
@@ -95,12 +100,25 @@ public final class RouteRpc {
                 + " of "
                 + recipient);
       }
-      response.addRoutes(route(recipient, decision));
+      RecipientRoute.Builder route = route(recipient, decision);
+      probations.apply(account.id()).ifPresent(action -> replaceZone(route, action));
+      response.addRoutes(route);
     }
     return response.build();
   }
 
-  private static RecipientRoute route(String recipient, ZoneDecision decision) {
+  private static void replaceZone(RecipientRoute.Builder route, StoredSenderAction probation) {
+    if (!route.getZone().equals(probation.getZone())) {
+      route.addRefused(
+          RefusedZone.newBuilder()
+              .setZone(route.getZone())
+              .setRule(route.getRule())
+              .setReason("the account is on probation"));
+    }
+    route.setZone(probation.getZone()).setRule("automatic action").setMatch(probation.getTrigger());
+  }
+
+  private static RecipientRoute.Builder route(String recipient, ZoneDecision decision) {
     RecipientRoute.Builder route =
         RecipientRoute.newBuilder()
             .setRecipient(recipient)
@@ -116,7 +134,7 @@ public final class RouteRpc {
                         .setZone(skipped.zone())
                         .setRule(skipped.rule().key())
                         .setReason(skipped.reason().text())));
-    return route.build();
+    return route;
   }
 
   private SmtpConfig listener(String name) {

@@ -1,5 +1,7 @@
 package io.mailraft.admin.traffic;
 
+import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.call.NodeQuestions;
 import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.api.actions.StoredSenderAction;
@@ -447,7 +449,8 @@ final class ProblemFinder {
                 .build());
         continue;
       }
-      boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
+      AutomaticAction shown = ActionMessages.of(action);
+boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
       String target =
           (paused ? "source " + action.source() : "mail")
               + action.sender().map(sender -> " from " + sender.describe()).orElse("");
@@ -474,9 +477,9 @@ final class ProblemFinder {
                     case ALERT, NOTHING -> action.site() + " has refused mail repeatedly";
                   },
                   action.reply(),
-                  "solve the cause with the receiver; then \"mailraft resume --site "
-                      + action.site()
-                      + " --reason TEXT\" ends the action early")
+                  "solve the cause with the receiver; then " + howToEnd(shown))
+              .setAction(shown.getAction())
+              .setActionId(shown.getId())
               .setSinceMillis(action.sinceMillis())
               .setZone(action.zone())
               .setSite(action.site())
@@ -488,7 +491,8 @@ final class ProblemFinder {
   private void addSenders(List<Problem> problems) {
     for (StoredSenderAction action :
         queue.senderActions().active().stream().limit(LISTED_MAX).toList()) {
-      String account = AccountIds.name(action.getAccount());
+      AutomaticAction shown = ActionMessages.of(action);
+String account = shown.getAccount();
       String finding =
           switch (action.getTrigger()) {
             case "volume" -> " sends far more than usual";
@@ -508,15 +512,25 @@ final class ProblemFinder {
                   "harmful-sender",
                   "Account " + account + finding + consequence,
                   action.getReason(),
-                  "see \"mailraft stats --account "
-                      + account
-                      + " --by receiver\"; \"mailraft resume --account "
-                      + account
-                      + " --reason TEXT\" ends the action")
+                  "see \"mailraft stats --account " + account + " --by receiver\"; " + howToEnd(shown))
+              .setAction(shown.getAction())
+              .setActionId(shown.getId())
               .setSinceMillis(action.getSinceMillis())
               .setAccount(account)
               .build());
     }
+  }
+
+  private static String howToEnd(AutomaticAction action) {
+    boolean ofAccount = !action.getAccount().isEmpty();
+    String target = ofAccount ? "--account " + action.getAccount() : "--site " + action.getSite();
+    if (ofAccount && action.getAction().equals("suspend")) {
+      return "\"mailraft resume " + target + " --reason TEXT\" lets the account send again";
+    }
+    String options = target + " --id " + action.getId() + " --reason TEXT";
+    return action.getAction().equals("alert")
+        ? "\"mailraft action dismiss " + options + "\" dismisses the alert"
+        : "\"mailraft action end " + options + "\" ends the action early";
   }
 
   private void addSuspensions(Optional<QueueTally> tally, List<Problem> problems) {

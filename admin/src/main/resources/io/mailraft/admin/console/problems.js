@@ -14,7 +14,7 @@ const UNFOLDED = 3;
 const CHOICES_MAX = 100;
 
 const identity = (problem) =>
-  [problem.kind, problem.zone, problem.site, problem.source, problem.domain, problem.node, problem.account, (problem.kind === "notice" || problem.account) && problem.text].join("|");
+  [problem.kind, problem.zone, problem.site, problem.source, problem.domain, problem.node, problem.account, problem.actionId, (problem.kind === "notice" || problem.account) && problem.text].join("|");
 
 export function ProblemList({ problems }) {
   const [rows, hover] = useSteadyRows(problems, identity);
@@ -85,17 +85,17 @@ function Remedies({ problem }) {
   const operation = (name, text) => html`<${OperationButton} kind=${name} text=${text} selection=${toSelection(selectionOf(problem))} />`;
   const suspension = (scope, name) =>
     html`<${SuspensionButton} kind=${scope} name=${name} suspended=${suspensions.some((item) => item.kind === scope && item.name === name)} onDone=${reload} />`;
-  const end = (text) => html`<${EndActionButton} site=${site} source=${source} account=${account} text=${text} onDone=${reload} />`;
+  const end = html`<${EndActionButton} ...${problem} id=${problem.actionId} onDone=${reload} />`;
   switch (kind) {
     case "source-blocked":
       // The operating system chooses the address of a source that is named after its node.
-      return [end("End block"), operation("move", "Move mail"), suspension("source", source.replace(/^node /, ""))];
+      return [end, operation("move", "Move mail"), suspension("source", source.replace(/^node /, ""))];
     case "site-refuses":
       return [operation("move", "Move mail"), operation("hold", "Hold mail"), suspension("site", site)];
     case "automatic-action":
-      return site ? end("End action") : suspension("zone", problem.zone);
+      return site ? end : suspension("zone", problem.zone);
     case "harmful-sender":
-      return [suspension("account", account), end("End action")];
+      return [suspension("account", account), end];
     case "signing-failed":
       return operation("retry", "Retry mail");
     case "zone-unserved":

@@ -29,23 +29,35 @@ const EFFECTS = {
   alert: () => "Alert",
 };
 
-/** Button that ends the automatic actions of a receiver or account. */
-export function EndActionButton({ site, source, account, text, onDone }) {
-  const explanation = account
-    ? "All automatic actions for this account end. If it is suspended, it is resumed. Queued mail keeps its zone and priority. The rules count only mail from now on."
-    : `${source ? `Mail to this receiver leaves from ${source} again. ` : ""}All automatic actions for this receiver end. If it is suspended, it is resumed. Its deferred mail is tried again within ten minutes. New refusals start an action again.`;
-  return (
-    useRole("OPERATE") &&
-    html`
-      <${ReasonButton}
-        text=${text}
-        title=${html`${text}: <${Text} value=${account || site} />`}
-        explanation=${explanation}
-        action=${(reason) => post(paths.resume(), { target: account ? { account } : { site }, reason })}
-        onDone=${onDone}
-      />
-    `
-  );
+/** Returns the text of the button that ends an action, and its explanation. */
+function endTexts({ action, account, source }) {
+  const again = account ? "Its rule counts only mail from now on." : "New refusals start it again.";
+  if (action === "alert") {
+    return ["Dismiss alert", `The alert disappears. Nothing changes for mail. ${again}`];
+  }
+  const effect = account
+    ? "New mail is no longer restricted by this action. Queued mail keeps its zone and priority."
+    : `${source ? `Mail to this receiver leaves from ${source} again.` : "The action ends."} Deferred mail is tried again within ten minutes.`;
+  const text = account && action === "change_zone" ? "End probation" : source ? "End block" : "End action";
+  return [text, `${effect} ${again} Suspensions and other actions stay.`];
+}
+
+/** Button that ends one automatic action of a receiver or account. The suspension of an account has its own button. */
+export function EndActionButton({ id, action, site, source, account, onDone }) {
+  if (!useRole("OPERATE") || (account && action === "suspend")) {
+    return null;
+  }
+  const [text, explanation] = endTexts({ action, account, source });
+  const path = action === "alert" ? paths.dismissAlerts() : paths.endActions();
+  return html`
+    <${ReasonButton}
+      text=${text}
+      title=${html`${text}: <${Text} value=${account || site} />`}
+      explanation=${explanation}
+      action=${(reason) => post(path, { selection: account ? { account, id } : { site, id }, reason })}
+      onDone=${onDone}
+    />
+  `;
 }
 
 const objectsOf = (action) => ["site", "source", "account", "zone"].filter((kind) => action[kind]);
@@ -54,7 +66,7 @@ const nameOf = (kind) => (kind === "site" ? "receiver" : kind);
 const Period = ({ sinceMillis, untilMillis, category }) => html`
   <small>
     Started <${Time} at=${sinceMillis} />, ends${" "}
-    ${untilMillis > 0 ? html`<${Time} at=${untilMillis} />` : category === "unserved" ? "when a node serves the zone" : "when it is resumed"}
+    ${untilMillis > 0 ? html`<${Time} at=${untilMillis} />` : category === "unserved" ? "when a node serves the zone" : "when an operator ends it"}
   </small>
 `;
 
@@ -75,7 +87,7 @@ export function Restrictions({ suspension = () => true, action = () => true }) {
             <ul class="restrictions">
               ${actions.map(
                 (item) => html`
-                  <li key=${[item.site, item.source, item.zone, item.account, item.action, item.category, item.sender].join()}>
+                  <li key=${item.site + item.account + item.id}>
                     <div>
                       <h3>${(EFFECTS[item.action] ?? (() => "Automatic action"))(item)}</h3>
                       <p>
@@ -86,7 +98,7 @@ export function Restrictions({ suspension = () => true, action = () => true }) {
                       <${Period} ...${item} />
                     </div>
                     ${(item.site || item.account) &&
-                    html`<${EndActionButton} ...${item} text=${{ pause_source: "End block", alert: "End alert" }[item.action] ?? "End action"} onDone=${cluster.reload} />`}
+                    html`<${EndActionButton} ...${item} onDone=${cluster.reload} />`}
                   </li>
                 `,
               )}

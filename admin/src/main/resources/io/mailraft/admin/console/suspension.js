@@ -29,7 +29,7 @@ export function SuspensionButton({ kind, name, suspended, tone, onDone }) {
     <${ReasonButton}
       text=${`${verb} ${noun}`}
       title=${html`${verb} ${noun} <${Text} value=${name} />`}
-      explanation=${suspended ? "Delivery continues at once." : `Running attempts are completed. ${EFFECTS[kind]}`}
+      explanation=${suspended ? "Delivery continues at once. Alerts and other automatic actions stay." : `Running attempts are completed. ${EFFECTS[kind]}`}
       tone=${tone}
       action=${change}
       onDone=${onDone}

@@ -1,5 +1,10 @@
 package io.mailraft.admin.audit;
 
+import io.mailraft.api.admin.ActionSelection;
+import io.mailraft.api.admin.EndActionsResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.DismissAlertsResponse;
+import io.mailraft.api.admin.DismissAlertsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
@@ -78,6 +83,17 @@ class AuditedChangeTest {
         .isEqualTo("suspend | source 192.0.2.10 | listed");
     assertThat(change("Resume", resume, ResumeResponse.getDefaultInstance()))
         .isEqualTo("resume | source 192.0.2.10 | listed");
+  }
+
+  @Test
+  void dismissed_alerts_and_ended_actions_have_entries_of_their_own() {
+    ActionSelection shop = ActionSelection.newBuilder().setAccount("shop").build();
+    DismissAlertsRequest dismiss = DismissAlertsRequest.newBuilder().setSelection(shop).setReason("seen").build();
+    EndActionsRequest end = EndActionsRequest.newBuilder().setSelection(shop).setReason("cleaned").build();
+    assertThat(change("DismissAlerts", dismiss, DismissAlertsResponse.getDefaultInstance()))
+        .isEqualTo("dismiss alerts | account shop | seen");
+    assertThat(change("EndActions", end, EndActionsResponse.getDefaultInstance()))
+        .isEqualTo("end actions | account shop | cleaned");
   }
 
   @Test

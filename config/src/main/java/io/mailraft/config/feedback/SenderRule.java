@@ -19,7 +19,7 @@ import java.util.Set;
  * @param within time in which the mail is counted, in addition to the current hour
  * @param minimum number of deliveries in that time below which the rule does not apply
  * @param zone zone in which the mail continues; only for {@link Action#CHANGE_ZONE}
- * @param duration how long the action lasts; empty: until an operator resumes the account
+ * @param duration how long the action lasts; empty: until an operator ends it
  * @param except names of the accounts to which the rule does not apply
  */
 public record SenderRule(

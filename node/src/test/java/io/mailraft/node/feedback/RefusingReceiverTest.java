@@ -1,12 +1,14 @@
 package io.mailraft.node.feedback;
 
+import io.mailraft.api.admin.ActionSelection;
+import io.mailraft.api.admin.ResumeRequest;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
-import io.mailraft.api.admin.ResumeRequest;
-import io.mailraft.api.admin.ResumeResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.EndActionsResponse;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.api.admin.ZoneStatus;
@@ -230,7 +232,7 @@ class RefusingReceiverTest {
   }
 
   @Test
-  void i10_a_source_stays_paused_after_a_restart_until_an_operator_resumes_it() throws Exception {
+  void i10_a_source_stays_paused_after_a_restart_until_an_operator_ends_the_pause() throws Exception {
     var _ = send("bob@blocking.example");
     AutomaticAction action = awaitAction(BLOCKING);
     assertThat(action.getAction()).isEqualTo("pause_source");
@@ -241,17 +243,25 @@ class RefusingReceiverTest {
     blocks.set(false);
     var _ = send("ada@blocking.example");
     Await.until(TIMEOUT, "both messages wait", () -> deferred("blocking") == 2);
-    ResumeResponse response =
+    ResumeRequest resume =
+        ResumeRequest.newBuilder()
+            .setTarget(Target.newBuilder().setSite(action.getSite()))
+            .setAuthor("ann")
+            .setReason("maintenance is over")
+            .build();
+    assertThat(node.admin().call(ClusterGrpc.getResumeMethod(), resume, TIMEOUT).getRemainingList())
+        .as("resume only lifts suspensions")
+        .containsExactly(action);
+    EndActionsResponse response =
         node.admin()
             .call(
-                ClusterGrpc.getResumeMethod(),
-                ResumeRequest.newBuilder()
-                    .setTarget(Target.newBuilder().setSource("127.0.0.1"))
+                ClusterGrpc.getEndActionsMethod(),
+                EndActionsRequest.newBuilder()
+                    .setSelection(ActionSelection.newBuilder().setSource("127.0.0.1"))
                     .setAuthor("ann")
                     .setReason("they have removed the block")
                     .build(),
                 TIMEOUT);
-    assertThat(response.getChanged()).isTrue();
     assertThat(response.getEndedList()).containsExactly(action);
     Await.until(TIMEOUT, "both messages arrived", () -> receivedByBlocking.get() == 2);
     assertThat(actions(BLOCKING)).isEmpty();
@@ -281,12 +291,12 @@ class RefusingReceiverTest {
     assertThat(action.getNextZone()).isEqualTo("open");
     var _ = send("last@closed.example");
     Await.until(TIMEOUT, "all mail arrived", () -> arrived("closed.example") == 6);
-    ResumeResponse response =
+    EndActionsResponse response =
         node.admin()
             .call(
-                ClusterGrpc.getResumeMethod(),
-                ResumeRequest.newBuilder()
-                    .setTarget(Target.newBuilder().setSite(action.getSite()))
+                ClusterGrpc.getEndActionsMethod(),
+                EndActionsRequest.newBuilder()
+                    .setSelection(ActionSelection.newBuilder().setSite(action.getSite()))
                     .setAuthor("ann")
                     .setReason("they accept mail again")
                     .build(),

@@ -204,7 +204,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
 
   private static String until(AutomaticAction action) {
     if (action.getUntilMillis() == 0) {
-      return action.getAccount().isEmpty() ? "a node serves the zone" : "the account is resumed";
+      return action.getAccount().isEmpty() ? "a node serves the zone" : "an operator ends it";
     }
     return action.getRate().isEmpty()
         ? ConsoleText.time(action.getUntilMillis())

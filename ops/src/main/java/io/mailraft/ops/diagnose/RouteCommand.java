@@ -65,7 +65,7 @@ public final class RouteCommand extends AdminCommand implements Callable<Integer
       paramLabel = "ACCOUNT",
       defaultValue = "",
       description =
-          "Account of the client, with its own zone and its right to use X-Sending-Zone"
+          "Account of the client, with its own zone, its probation and its right to use X-Sending-Zone"
               + " (default: none).")
   private String user = "";
 

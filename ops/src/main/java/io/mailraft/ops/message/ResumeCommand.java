@@ -1,5 +1,6 @@
 package io.mailraft.ops.message;
 
+import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.ResumeResponse;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Mixin;
     name = "resume",
     description = {
       "Continues delivery that was suspended.",
-      "For a site or source, this also ends automatic actions, such as a reduced rate.",
+      "Alerts and other automatic actions, such as a reduced rate, stay; see \"mailraft action\".",
       "Exit status: 0 if the target is not suspended any more; 1 if there is no such zone or"
           + " source; 2 if the command line is wrong; 3 if the node cannot be reached."
     })
@@ -34,7 +35,15 @@ public final class ResumeCommand extends AdminCommand implements Callable<Intege
             .build();
     ResumeResponse response = rpc(ClusterGrpc.getResumeMethod(), request);
     String subject = SuspensionOptions.subject(request.getTarget());
-    output(response, out -> out.println(ConsoleText.printable(subject + result(response))));
+    output(response, out -> {
+  out.println(ConsoleText.printable(subject + result(response)));
+  for (AutomaticAction action : response.getRemainingList()) {
+    out.println(ConsoleText.printable("Still in force: " + ActionCommand.describe(action)));
+  }
+  if (response.getRemainingCount() > 0) {
+    out.println("\"mailraft action end\" ends automatic actions.");
+  }
+});
     return 0;
   }
 
@@ -42,18 +51,8 @@ public final class ResumeCommand extends AdminCommand implements Callable<Intege
     if (!response.getChanged()) {
       return " was not suspended";
     }
-    String ended =
-        response.getEndedList().stream()
-            .map(
-                action ->
-                    SuspensionOptions.effect(action)
-                        + (action.getSite().isEmpty() ? "" : " (" + action.getSite() + ")"))
-            .collect(Collectors.joining(", "));
-    if (!response.hasSuspension()) {
-      return ": ended automatic actions: " + ended;
-    }
-    return " resumed; it was suspended "
-        + SuspensionOptions.text(response.getSuspension())
-        + (ended.isEmpty() ? "" : "; also ended automatic actions: " + ended);
+    return response.hasSuspension()
+        ? " resumed; it was suspended " + SuspensionOptions.text(response.getSuspension())
+        : " resumed";
   }
 }

@@ -162,10 +162,14 @@ public final class SenderActions implements KeyValueTable.Listener {
         ? Restriction.NONE
         : new Restriction(
             actions.stream().anyMatch(action -> is(action, Action.LOWER_PRIORITY)),
-            actions.stream()
-                .filter(action -> isZone(action.getZone()))
-                .max(Comparator.comparingLong(StoredSenderAction::getSinceMillis))
-                .map(StoredSenderAction::getZone));
+            probation(account).map(StoredSenderAction::getZone));
+  }
+
+  /** Returns the action that decides the zone of the mail of the account with an id. */
+  public Optional<StoredSenderAction> probation(String account) {
+    return byAccount().getOrDefault(account, List.of()).stream()
+        .filter(action -> isZone(action.getZone()))
+        .max(Comparator.comparingLong(StoredSenderAction::getSinceMillis));
   }
 
   private static boolean is(StoredSenderAction action, Action kind) {
@@ -177,16 +181,14 @@ public final class SenderActions implements KeyValueTable.Listener {
   }
 
   /**
-   * Ends the actions for the accounts with a name.
+   * Ends all actions that match.
    *
    * @param why who ends them, and why
    * @return the actions that were in force
    */
-  public List<StoredSenderAction> end(String name, String why) throws QueueException {
-    List<StoredSenderAction> ended =
-        active().stream()
-            .filter(action -> AccountIds.name(action.getAccount()).equals(name))
-            .toList();
+  public List<StoredSenderAction> end(Predicate<StoredSenderAction> filter, String why)
+      throws QueueException {
+    List<StoredSenderAction> ended = active().stream().filter(filter).toList();
     for (StoredSenderAction action : ended) {
       change(
           action,
@@ -204,10 +206,10 @@ public final class SenderActions implements KeyValueTable.Listener {
   }
 
   /**
-   * Rules with the same trigger and effect share a key. It is a hash, because the id of an account
-   * can be too long.
+   * Returns the key of an action. Rules with the same trigger and effect share a key. It is a hash,
+ * because the id of an account can be too long.
    */
-  private static String key(StoredSenderAction action) {
+  public static String key(StoredSenderAction action) {
     long millis = Math.max(0, action.getUntilMillis() - action.getSinceMillis());
     String name =
         String.join(

@@ -29,6 +29,10 @@ final class NodeQuotasTest {
   }
 
   private void give(QuotaRequest request, long epoch, long part) {
+    decide(request, epoch, part, false);
+  }
+
+  private void decide(QuotaRequest request, long epoch, long part, boolean last) {
     nodeQuotas.onDecision(
         GrantQuota.newBuilder()
             .setMillis(HOUR)
@@ -40,7 +44,7 @@ final class NodeQuotasTest {
                     .setRequestNumber(request.getRequestNumber())
                     .setWindowMillis(HOUR)
                     .setPart(part)
-                    .setLimit(100))
+                    .setLast(last).setLimit(100))
             .build(),
         1,
         epoch);
@@ -62,5 +66,18 @@ final class NodeQuotasTest {
     QuotaRequest idle = nextRequest();
     assertThat(idle.getUsed()).as("of the current lease").isEqualTo(4);
     assertThat(idle.getKeep()).isEqualTo(4);
+  }
+
+  @Test
+  void a_refusal_applies_only_to_messages_of_at_least_the_refused_size() {
+    NodeQuotas.Waiter large = nodeQuotas.take(Map.of(COUNTER, 95L));
+    decide(nextRequest(), 7, 0, true);
+    assertThat(large.done()).isCompletedExceptionally();
+    assertThat(nodeQuotas.take(Map.of(COUNTER, 95L)).done()).isCompletedExceptionally();
+
+    NodeQuotas.Waiter small = nodeQuotas.take(Map.of(COUNTER, 1L));
+    assertThat(small.done()).isNotDone();
+    give(nextRequest(), 7, 1);
+    assertThat(small.done()).isCompleted();
   }
 }

@@ -1,5 +1,10 @@
 package io.mailraft.system.delivery;
 
+import static java.util.Objects.requireNonNull;
+import java.util.stream.Collectors;
+import java.util.Map;
+import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.api.admin.StatusResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -43,8 +48,9 @@ class HarmfulSendersTest {
       deliveryLog: { enabled: true, hashAddresses: true }
       senders:
         automation:
-          - { when: unknown_recipients, above: 10%, minimum: 10, do: suspend, for: 1h, except: [moved] }
+          - { when: unknown_recipients, above: 10%, minimum: 10, do: suspend, for: 1h, except: [moved, watched] }
           - { when: unknown_recipients, above: 20%, minimum: 10, do: suspend, except: [moved] }
+          - { when: unknown_recipients, above: 90%, minimum: 12, do: alert, except: [moved, careless] }
           - { when: bounces, above: 20%, minimum: 10, do: change_zone, zone: penalty, except: [careless] }
           - { when: bounces, above: 20%, minimum: 10, do: lower_priority, except: [careless] }
       """;
@@ -139,17 +145,9 @@ class HarmfulSendersTest {
     // Both rules apply, and the suspension without an end wins.
     awaitOutput("the limit is 10.00 %", "events");
     awaitOutput("the limit is 20.00 %", "events");
-    try (AdminClient client = node.adminClient()) {
-      assertThat(
-              client
-                  .call(
-                      ClusterGrpc.getStatusMethod(),
-                      StatusRequest.getDefaultInstance(),
-                      ClusterRun.TIMEOUT)
-                  .getSuspensionsList())
-          .singleElement()
-          .matches(suspension -> suspension.getUntilMillis() == 0);
-    }
+    assertThat(status().getSuspensionsList())
+        .singleElement()
+        .matches(suspension -> suspension.getUntilMillis() == 0);
 
     JsonObject own = get(careless, "/v1/statistics?by=receiver").object();
     assertThat(own.getAsJsonObject("total").getAsJsonObject("sum").get("accepted").getAsLong())
@@ -161,7 +159,8 @@ class HarmfulSendersTest {
         .containsPattern("careless +10 +6 +0 +4 .* 40.00%");
 
     assertThat(mailraft("resume", "--account", "careless", "--reason", "list cleaned"))
-        .contains("also ended automatic actions");
+        .contains("Account careless resumed");
+    assertThat(mailraft("status")).doesNotContain("account careless: suspend");
     awaitOutput("list cleaned", "events");
     // The earlier bounces do not count again.
     assertThat(send(careless, "user", 2, "example.net").status()).isEqualTo(202);
@@ -172,6 +171,50 @@ class HarmfulSendersTest {
     assertThat(mailraft("log", "search", "gone1@example.net", "--output", "json"))
         .contains("No such user", "\"account\":\"careless\"")
         .doesNotContain("gone1", "shop@", "Secret");
+  }
+
+  @Test
+  void an_alert_a_probation_and_a_suspension_end_separately() throws Exception {
+    String key = account("watched", Role.MANAGE);
+    send(key, "gone", 12, "example.com");
+    List<String> all = List.of("alert", "change_zone", "lower_priority", "suspend");
+    Await.until(ClusterRun.TIMEOUT, "all actions", () -> actions("watched").keySet().containsAll(all));
+    Await.until(ClusterRun.TIMEOUT, "the suspension", () -> status().getSuspensionsList().stream().anyMatch(one -> one.getName().equals("watched")));
+
+    assertThat(mailraft("action", "dismiss", "--account", "watched", "--reason", "seen"))
+        .contains("Dismissed: account watched: alert (unknown_recipients)");
+    assertThat(actions("watched")).containsOnlyKeys("change_zone", "lower_priority", "suspend");
+    String id = requireNonNull(actions("watched").get("lower_priority"));
+    mailraft("action", "end", "--account", "watched", "--id", id, "--reason", "urgent mail");
+    assertThat(actions("watched")).containsOnlyKeys("change_zone", "suspend");
+    assertThat(send(key, "user", 1, "example.net").body()).contains("suspended");
+
+    assertThat(mailraft("resume", "--account", "watched", "--reason", "paid"))
+        .contains("Still in force: account watched: mail goes to zone penalty");
+    String[] route = {"route", "--user", "watched", "--to", "ada@example.net"};
+    assertThat(mailraft(route)).containsPattern("penalty +automatic action +bounces");
+
+    mailraft("suspend", "--account", "watched", "--reason", "unpaid");
+    mailraft("action", "end", "--account", "watched", "--reason", "new list");
+    assertThat(actions("watched")).isEmpty();
+    assertThat(send(key, "user", 1, "example.net").body()).contains("suspended");
+    mailraft("resume", "--account", "watched", "--reason", "paid");
+    assertThat(mailraft(route)).doesNotContain("penalty");
+  }
+
+  private StatusResponse status() {
+    try (AdminClient client = node.adminClient()) {
+      return client.call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), ClusterRun.TIMEOUT);
+    } catch (AdminException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Returns the ids of the automatic actions of an account, by what they do. */
+  private Map<String, String> actions(String account) {
+    return status().getActionsList().stream()
+        .filter(action -> action.getAccount().equals(account))
+        .collect(Collectors.toMap(AutomaticAction::getAction, AutomaticAction::getId));
   }
 
   @Test
