@@ -200,8 +200,10 @@ class LeastPrivilegeTest {
     HttpCaller small =
         provider.customer(account("small", "small.example").addQuota("bytes=20KiB/day"));
     assertThat(send(small, "small.example", "").statusCode()).isEqualTo(202);
-    assertThat(send(small, "small.example", ", 'html': '" + "x".repeat(30_000) + "'").body())
-        .contains("quota of 20 kibibytes per day");
+    var large = send(small, "small.example", ", 'html': '" + "x".repeat(30_000) + "'");
+    assertThat(large.statusCode()).as("no retry can succeed").isEqualTo(403);
+    assertThat(large.body()).contains("quota of 20 kibibytes per day").doesNotContain("try again");
+    assertThat(send(small, "small.example", "").statusCode()).isEqualTo(202);
     json(
         operator.post(
             "/v1/admin/suspensions",

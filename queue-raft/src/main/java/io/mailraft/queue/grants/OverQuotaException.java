@@ -1,5 +1,6 @@
 package io.mailraft.queue.grants;
 
+import java.util.Optional;
 import java.time.Duration;
 
 /** Thrown if a message exceeds a quota in the current window. */
@@ -8,12 +9,12 @@ public final class OverQuotaException extends Exception {
 
   private final transient QuotaCounter counter;
   private final long limit;
-  private final transient Duration retryAfter;
+  private final transient Optional<Duration> retryAfter;
 
   /**
-   * @param retryAfter time until the next window begins
+   * @param retryAfter see {@link #retryAfter}
    */
-  OverQuotaException(QuotaCounter counter, long limit, Duration retryAfter) {
+  OverQuotaException(QuotaCounter counter, long limit, Optional<Duration> retryAfter) {
     super("quota exceeded: " + counter.name() + " (limit " + limit + ")");
     this.counter = counter;
     this.limit = limit;
@@ -30,13 +31,11 @@ public final class OverQuotaException extends Exception {
         + QuotaCounter.word(counter.unit())
         + " per "
         + QuotaCounter.word(counter.period())
-        + " is exceeded; try again in "
-        + retryAfter.toSeconds()
-        + " seconds";
+        + retryAfter.map(time -> " is exceeded; try again in " + time.toSeconds() + " seconds").orElse(" is less than this message alone needs; send smaller messages");
   }
 
-  /** Returns the time until the next window begins, in whole seconds, at least 1. */
-  public Duration retryAfter() {
+  /** Returns the time until the next window begins, in whole seconds, at least 1. Empty if the message needs more than the limit, so that it fits in no window. */
+public Optional<Duration> retryAfter() {
     return retryAfter;
   }
 }

@@ -1,5 +1,7 @@
 package io.mailraft.queue.grants;
 
+import java.util.OptionalInt;
+import java.util.Optional;
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.config.quota.Quotas;
@@ -50,7 +52,7 @@ public final class QuotaRequestThread implements AutoCloseable {
    *
    * @param account account that submits the message; empty if none
    * @param recipients number of deliveries, at least 1
-   * @throws OverQuotaException if a quota is exhausted
+   * @throws OverQuotaException if a quota is exhausted, or smaller than the message
    * @throws TimeoutException if the control leader did not answer before the timeout
    * @throws ExecutionException if too many messages are already waiting
    */
@@ -67,13 +69,15 @@ public final class QuotaRequestThread implements AutoCloseable {
       throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {
     Map<QuotaCounter, Long> needs = new LinkedHashMap<>();
     for (QuotaCounter counter : counters) {
-      needs.put(
-          counter,
-          switch (counter.unit()) {
+      long units = switch (counter.unit()) {
             case MESSAGES -> 1L;
             case RECIPIENTS, HIGH_PRIORITY -> (long) recipients;
-            case KIBIBYTES -> Math.max(1, Math.ceilDiv(bytes, 1024));
-          });
+            case KIBIBYTES -> Math.max(1, Math.ceilDiv(bytes, 1024)); };
+      OptionalInt limit = counter.limit(quotas.get());
+      if (limit.isPresent() && units > limit.getAsInt()) {
+        throw new OverQuotaException(counter, limit.getAsInt(), Optional.empty());
+      }
+      needs.put(counter, units);
     }
     if (needs.isEmpty()) {
       return QuotaReservation.NONE;

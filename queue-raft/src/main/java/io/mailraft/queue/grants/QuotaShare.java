@@ -1,5 +1,6 @@
 package io.mailraft.queue.grants;
 
+import java.util.Optional;
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.QuotaGrant;
 import java.time.Duration;
@@ -45,7 +46,11 @@ final class QuotaShare {
   private boolean recalled;
   private long lastUseAt;
   private boolean refused;
-  private long refusedUnits;
+  
+  /** Size of the smallest message that waited for the last request. */
+  private long requestedLeast;
+
+private long refusedUnits;
   private long refusedAt;
   private long rateFrom;
   private long rateNow;
@@ -95,7 +100,7 @@ final class QuotaShare {
 
   OverQuotaException refusal(long now) {
     long seconds = Math.ceilDiv(Math.max(1, overAt - now), TimeUnit.SECONDS.toNanos(1));
-    return new OverQuotaException(counter, limit, Duration.ofSeconds(seconds));
+    return new OverQuotaException(counter, limit, Optional.of(Duration.ofSeconds(seconds)));
   }
 
   void markRecalled() {
@@ -153,6 +158,7 @@ final class QuotaShare {
       part = used;
     }
     request = number;
+requestedLeast = waiters.isEmpty() ? 1 : least;
     unanswered = wants;
     requestedAt = now;
     recalled = false;
@@ -192,7 +198,8 @@ final class QuotaShare {
     overAt = now + leftNanos;
     refused = grant.getLast();
     refusedAt = now;
-    refusedUnits = free(now) + 1;
+    // The leader keeps units that are too few for the smallest waiting message.
+refusedUnits = Math.max(free(now) + 1, requestedLeast);
     return true;
   }
 

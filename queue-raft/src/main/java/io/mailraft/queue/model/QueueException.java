@@ -95,12 +95,12 @@ public final class QueueException extends Exception implements TemporaryFailure 
     this.retryAfter = Optional.empty();
   }
 
-  /** Creates an exception with the reason {@code OVER_QUOTA}. */
+  /** Creates an exception with the reason {@code OVER_QUOTA}, or {@code FORBIDDEN} if no retry can succeed. */
   public QueueException(OverQuotaException over) {
     super(String.valueOf(over.getMessage()), over);
-    this.reason = Reason.OVER_QUOTA;
+    this.reason = over.retryAfter().isPresent() ? Reason.OVER_QUOTA : Reason.FORBIDDEN;
     this.text = over.words();
-    this.retryAfter = Optional.of(over.retryAfter());
+    this.retryAfter = over.retryAfter();
   }
 
   /** Returns one sentence for the client, without internal details or names. */
