@@ -114,7 +114,8 @@ public final class AdminModule {
             accounts);
     this.domainMonitor =
         new DomainMonitor(domainCheck, heloNames, queue, context.clock(), context.metrics());
-    this.clusterNotices = new ClusterNotices(version, queue);
+    this.clusterNotices =
+        new ClusterNotices(version, queue, policy.access().authenticator()::accounts);
   }
 
   /** Returns the audit log. */
@@ -170,11 +171,18 @@ public final class AdminModule {
                 context.router(),
                 delivery.dns()::dnssec,
                 policy.access().authenticator()::accounts),
-            new DocumentService(queue, settings, delivery::route, security.secrets()),
+            new DocumentService(
+                queue,
+                settings,
+                delivery::route,
+                security.secrets(),
+                policy.access().authenticator()::accounts),
             new DiagnosticsService(
                 context.config(),
                 context.router(),
-                policy.access().authenticator(), queue.senderActions(), recipientProbe,
+                policy.access().authenticator(),
+                queue.senderActions(),
+                recipientProbe,
                 context.replies(),
                 rewritingTrial()),
             new QueueAdminService(queue, context.clock()),

@@ -1,16 +1,16 @@
 package io.mailraft.admin;
 
-import io.mailraft.admin.call.ActionMessages;
-import io.mailraft.api.admin.EndActionsResponse;
-import io.mailraft.api.admin.EndActionsRequest;
-import io.mailraft.api.admin.DismissAlertsResponse;
-import io.mailraft.api.admin.DismissAlertsRequest;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.diagnose.QuotaRpc;
 import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.DismissAlertsRequest;
+import io.mailraft.api.admin.DismissAlertsResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.EndActionsResponse;
 import io.mailraft.api.admin.GroupStatus;
 import io.mailraft.api.admin.NodeDrain;
 import io.mailraft.api.admin.NodeReplica;
@@ -135,10 +135,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             (target, suspension) ->
                 status.addSuspensions(SuspensionRpcs.message(target, suspension)));
     queue.actions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
-    queue
-        .senderActions()
-        .active()
-        .forEach(action -> status.addActions(ActionMessages.of(action)));
+    queue.senderActions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
     status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
     status.setTolerance(ToleranceReport.of(status.build()));
     observer.onNext(status.build());
@@ -304,7 +301,8 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public void dismissAlerts(DismissAlertsRequest request, StreamObserver<DismissAlertsResponse> observer) {
+  public void dismissAlerts(
+      DismissAlertsRequest request, StreamObserver<DismissAlertsResponse> observer) {
     respond(observer, () -> suspensions.dismissAlerts(request));
   }
 

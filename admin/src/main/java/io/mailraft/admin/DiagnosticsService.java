@@ -1,6 +1,5 @@
 package io.mailraft.admin;
 
-import io.mailraft.queue.statistics.SenderActions;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
@@ -23,6 +22,7 @@ import io.mailraft.api.admin.TestScriptRequest;
 import io.mailraft.api.admin.TestScriptResponse;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.delivery.reply.RuleClassifier;
+import io.mailraft.queue.statistics.SenderActions;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.auth.Authenticator;
@@ -34,7 +34,7 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private final Supplier<Router> router;
   private final Authenticator accounts;
   private final SenderActions senderActions;
-private final ProbeRpc probe;
+  private final ProbeRpc probe;
   private final ReplyRpc replies;
   private final RewritingRpc rewriting;
 
@@ -48,13 +48,15 @@ private final ProbeRpc probe;
   DiagnosticsService(
       MailraftConfig config,
       Supplier<Router> router,
-      Authenticator accounts, SenderActions senderActions, RecipientProbe probe,
+      Authenticator accounts,
+      SenderActions senderActions,
+      RecipientProbe probe,
       RuleClassifier replies,
       RewritingRpc rewriting) {
     this.config = config;
     this.router = router;
     this.accounts = accounts;
-this.senderActions = senderActions;
+    this.senderActions = senderActions;
     this.probe = new ProbeRpc(probe);
     this.replies = new ReplyRpc(replies);
     this.rewriting = rewriting;
@@ -65,7 +67,12 @@ this.senderActions = senderActions;
     respond(
         observer,
         () ->
-            new RouteRpc(config.smtp(), router.get(), accounts::account, accounts::reservations, senderActions::probation)
+            new RouteRpc(
+                    config.smtp(),
+                    router.get(),
+                    accounts::account,
+                    accounts::reservations,
+                    senderActions::probation)
                 .handle(request));
   }
 

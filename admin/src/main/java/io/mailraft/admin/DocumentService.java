@@ -20,9 +20,11 @@ import io.mailraft.api.admin.GetDocumentRequest;
 import io.mailraft.api.admin.GetDocumentResponse;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.queue.QueueAdministration;
+import io.mailraft.security.account.Account;
 import io.mailraft.security.secrets.SecretStore;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** gRPC service for the cluster document, and for the settings in force. */
 final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
@@ -40,7 +42,8 @@ final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
       QueueAdministration queue,
       Supplier<List<Setting>> settings,
       RouteLookup routes,
-      SecretStore secrets) {
+      SecretStore secrets,
+      Supplier<Stream<Account>> accounts) {
     this.documents =
         new DocumentRpcs(
             queue.documents(),
@@ -48,6 +51,7 @@ final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
             queue::cluster,
             queue.documentConfirmation(),
             secrets::exists,
+            accounts,
             queue.selectionOperations()::moveHeld);
     this.effectiveSettings = new EffectiveSettingsRpc(settings, queue, routes);
   }

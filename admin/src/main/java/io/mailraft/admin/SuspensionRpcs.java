@@ -1,22 +1,18 @@
 package io.mailraft.admin;
 
-import java.util.stream.Stream;
-import io.mailraft.config.feedback.SenderRule;
 import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.api.admin.ActionSelection;
-import io.mailraft.api.admin.EndActionsResponse;
-import io.mailraft.api.admin.EndActionsRequest;
-import io.mailraft.api.admin.DismissAlertsResponse;
-import io.mailraft.api.admin.DismissAlertsRequest;
-import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.api.admin.DismissAlertsRequest;
+import io.mailraft.api.admin.DismissAlertsResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.EndActionsResponse;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.ResumeResponse;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.SuspendResponse;
-import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.feedback.SenderRule;
 import io.mailraft.config.value.Durations;
-import io.mailraft.config.value.Rate;
 import io.mailraft.config.value.SitePattern;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
@@ -25,18 +21,19 @@ import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.statistics.SenderActions;
-import io.mailraft.runtime.flow.AccountIds;
-import io.mailraft.runtime.flow.Sender;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls of the admin API that suspend and resume delivery, and that end automatic actions. Errors are gRPC statuses. */
+/**
+ * Calls of the admin API that suspend and resume delivery, and that end automatic actions. Errors
+ * are gRPC statuses.
+ */
 final class SuspensionRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(SuspensionRpcs.class);
 
@@ -154,7 +151,9 @@ final class SuspensionRpcs {
             request.getReason());
     if (!ended.isEmpty()) {
       selectionOperations.retryResumed(
-          targets.read(request.getSelection()).getFirst(), request.getAuthor(), request.getReason());
+          targets.read(request.getSelection()).getFirst(),
+          request.getAuthor(),
+          request.getReason());
     }
     return EndActionsResponse.newBuilder().addAllEnded(ended).build();
   }

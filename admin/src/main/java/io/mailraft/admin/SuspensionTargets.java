@@ -1,9 +1,8 @@
 package io.mailraft.admin;
 
-import java.util.ArrayList;
-import io.mailraft.api.admin.ActionSelection;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.mailraft.api.admin.ActionSelection;
 import io.mailraft.api.admin.Target;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
@@ -15,6 +14,7 @@ import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

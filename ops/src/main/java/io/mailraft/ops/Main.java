@@ -1,6 +1,5 @@
 package io.mailraft.ops;
 
-import io.mailraft.ops.message.ActionCommand;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.ops.account.AccountCommand;
@@ -31,6 +30,7 @@ import io.mailraft.ops.diagnose.TopCommand;
 import io.mailraft.ops.diagnose.TraceCommand;
 import io.mailraft.ops.diagnose.WhyCommand;
 import io.mailraft.ops.document.ConfigCommand;
+import io.mailraft.ops.message.ActionCommand;
 import io.mailraft.ops.message.EventsCommand;
 import io.mailraft.ops.message.LogCommand;
 import io.mailraft.ops.message.MessageCommand;

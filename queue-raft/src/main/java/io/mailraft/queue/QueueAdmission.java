@@ -34,8 +34,9 @@ public interface QueueAdmission extends ClusterControl {
    * @param recipients number of deliveries of the message
    * @param bytes size of the message
    * @throws QueueException with the reason {@code SUSPENDED} if the account is suspended, {@code
-   *     OVER_QUOTA} if a quota is exhausted in the current window, {@code FORBIDDEN} if the message alone exceeds a quota; with the reasons of {@link
-   *     MessageSubmission#begin} if the control leader does not answer in time
+   *     OVER_QUOTA} if a quota is exhausted in the current window, {@code FORBIDDEN} if the message
+   *     alone exceeds a quota; with the reasons of {@link MessageSubmission#begin} if the control
+   *     leader does not answer in time
    */
   QuotaReservation charge(String account, Set<String> senderDomains, int recipients, long bytes)
       throws QueueException;

@@ -1,7 +1,5 @@
 package io.mailraft.admin.audit;
 
-import io.mailraft.api.admin.EndActionsRequest;
-import io.mailraft.api.admin.DismissAlertsRequest;
 import static java.util.Objects.requireNonNull;
 
 import com.google.api.AnnotationsProto;
@@ -23,6 +21,8 @@ import io.mailraft.api.admin.ChangeDomainRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.DismissAlertsRequest;
+import io.mailraft.api.admin.EndActionsRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RecoverShardRequest;

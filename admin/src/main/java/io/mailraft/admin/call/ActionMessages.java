@@ -1,15 +1,15 @@
 package io.mailraft.admin.call;
 
-import io.mailraft.runtime.flow.Sender;
-import io.mailraft.runtime.flow.AccountIds;
-import io.mailraft.queue.statistics.SenderActions;
-import io.mailraft.config.value.Rate;
-import io.mailraft.config.receiver.ReceiverAction;
-import io.mailraft.api.actions.StoredSenderAction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.value.Rate;
+import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.flow.Sender;
 
 /** Conversions of automatic actions to their messages of the admin API. */
 public final class ActionMessages {
@@ -22,7 +22,8 @@ public final class ActionMessages {
   /** Converts an automatic action for a receiver or an outage. */
   public static AutomaticAction of(ReceiverAction action) {
     return AutomaticAction.newBuilder()
-        .setId(id(action.key())).setAction(action.rule().action().id())
+        .setId(id(action.key()))
+        .setAction(action.rule().action().id())
         .setZone(action.zone())
         .setSite(action.site())
         .setSource(action.source())
@@ -39,7 +40,8 @@ public final class ActionMessages {
   /** Converts an automatic action for an account. */
   public static AutomaticAction of(StoredSenderAction action) {
     return AutomaticAction.newBuilder()
-        .setId(id(SenderActions.key(action))).setAction(action.getAction())
+        .setId(id(SenderActions.key(action)))
+        .setAction(action.getAction())
         .setAccount(AccountIds.name(action.getAccount()))
         .setCategory(action.getTrigger())
         .setReply(action.getReason())
@@ -48,7 +50,6 @@ public final class ActionMessages {
         .setUntilMillis(action.getUntilMillis())
         .build();
   }
-
 
   private static String id(String key) {
     return Hashing.sha256().hashString(key, UTF_8).toString().substring(0, ID_CHARS);

@@ -1,7 +1,7 @@
 package io.mailraft.admin.diagnose;
 
-import io.mailraft.api.actions.StoredSenderAction;
 import com.google.re2j.Pattern;
+import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.RouteRequest;
@@ -54,8 +54,8 @@ public final class RouteRpc {
       Router router,
       Function<String, Account> accounts,
       Supplier<Optional<Reservations>> reserved,
-Function<String, Optional<StoredSenderAction>> probations) {
-this.probations = probations;
+      Function<String, Optional<StoredSenderAction>> probations) {
+    this.probations = probations;
     this.listeners = listeners;
     this.router = router;
     this.accounts = accounts;

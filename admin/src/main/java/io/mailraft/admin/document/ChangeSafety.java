@@ -1,5 +1,7 @@
 package io.mailraft.admin.document;
 
+import com.google.common.collect.SetMultimap;
+import com.google.common.collect.TreeMultimap;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.zone.PoolSource;
@@ -9,6 +11,7 @@ import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.security.account.Account;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -19,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checks whether a new cluster document would stop mail by mistake. The author can override the
@@ -71,6 +75,23 @@ final class ChangeSafety {
             reference ->
                 "%s: there is no secret '%s'; store it first: mailraft secret set %s"
                     .formatted(reference.getKey(), reference.getValue(), reference.getValue()))
+        .toList();
+  }
+
+  /** Returns one line for each zone that accounts have by name, and that a document lacks. */
+  static List<String> missingZones(ClusterDocumentSettings settings, Stream<Account> accounts) {
+    SetMultimap<String, String> users = TreeMultimap.create();
+    accounts.forEach(
+        account ->
+            Stream.concat(
+                    account.limits().policy().ownZone().stream(), account.limits().zones().stream())
+                .filter(zone -> !settings.zones().containsKey(zone))
+                .forEach(zone -> users.put(zone, account.name())));
+    return users.keySet().stream()
+        .map(
+            zone ->
+                "the document has no zone %s, so the mail of these accounts uses other zones or is refused: %s; change them with mailraft account set"
+                    .formatted(zone, named(List.copyOf(users.get(zone)))))
         .toList();
   }
 

@@ -7,12 +7,15 @@ import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.traffic.TrafficHistory.Minute;
+import io.mailraft.security.account.Account;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Notices to operators about the cluster, for example that a node must be upgraded. */
 public final class ClusterNotices {
@@ -23,11 +26,14 @@ public final class ClusterNotices {
 
   private final String version;
   private final QueueAdministration queue;
+  private final Supplier<Stream<Account>> accounts;
 
   /**
    * @param version version of this node
    */
-  public ClusterNotices(String version, QueueAdministration queue) {
+  public ClusterNotices(
+      String version, QueueAdministration queue, Supplier<Stream<Account>> accounts) {
+    this.accounts = accounts;
     this.version = version;
     this.queue = queue;
   }
@@ -85,6 +91,9 @@ public final class ClusterNotices {
     queue
         .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));
+    queue
+        .settings()
+        .ifPresent(document -> all.addAll(ChangeSafety.missingZones(document, accounts.get())));
     queue
         .documentConfirmation()
         .pending()

@@ -23,6 +23,7 @@ import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.operation.DocumentConfirmation;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.runtime.task.ComputePool;
+import io.mailraft.security.account.Account;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -35,6 +36,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +72,7 @@ public final class DocumentRpcs {
   private final Supplier<ClusterState> cluster;
   private final DocumentConfirmation confirmation;
   private final Predicate<String> secretExists;
+  private final Supplier<Stream<Account>> accounts;
   private final HeldMail heldMail;
 
   /** Mail that waits for an operation of an operator. */
@@ -90,7 +93,9 @@ public final class DocumentRpcs {
       Supplier<ClusterState> cluster,
       DocumentConfirmation confirmation,
       Predicate<String> secretExists,
+      Supplier<Stream<Account>> accounts,
       HeldMail heldMail) {
+    this.accounts = accounts;
     this.heldMail = heldMail;
     this.secretExists = secretExists;
     this.confirmation = confirmation;
@@ -193,6 +198,12 @@ public final class DocumentRpcs {
           new ArrayList<>(
               ChangeSafety.missingSecrets(settings(present), next.settings(), secretExists));
       objections.addAll(ChangeSafety.refusedWebhooks(settings(present), next.settings()));
+      List<String> missing =
+          new ArrayList<>(ChangeSafety.missingZones(next.settings(), accounts.get()));
+      settings(present)
+          .ifPresent(
+              current -> missing.removeAll(ChangeSafety.missingZones(current, accounts.get())));
+      objections.addAll(missing);
       ChangeSafety.objection(zones(present), settings(present), next.settings(), cluster.get())
           .ifPresent(objections::add);
       if (!objections.isEmpty()) {

@@ -1,10 +1,10 @@
 package io.mailraft.admin.traffic;
 
-import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.call.NodeQuestions;
 import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.api.actions.StoredSenderAction;
+import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ListProblemsResponse;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.Selection;
@@ -33,7 +33,6 @@ import io.mailraft.queue.selection.QueueTally.By;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.queue.traffic.TrafficHistory.LastResults;
-import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -450,7 +449,7 @@ final class ProblemFinder {
         continue;
       }
       AutomaticAction shown = ActionMessages.of(action);
-boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
+      boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
       String target =
           (paused ? "source " + action.source() : "mail")
               + action.sender().map(sender -> " from " + sender.describe()).orElse("");
@@ -492,7 +491,7 @@ boolean paused = action.rule().action() == AutomationRule.Action.PAUSE_SOURCE;
     for (StoredSenderAction action :
         queue.senderActions().active().stream().limit(LISTED_MAX).toList()) {
       AutomaticAction shown = ActionMessages.of(action);
-String account = shown.getAccount();
+      String account = shown.getAccount();
       String finding =
           switch (action.getTrigger()) {
             case "volume" -> " sends far more than usual";
@@ -512,7 +511,10 @@ String account = shown.getAccount();
                   "harmful-sender",
                   "Account " + account + finding + consequence,
                   action.getReason(),
-                  "see \"mailraft stats --account " + account + " --by receiver\"; " + howToEnd(shown))
+                  "see \"mailraft stats --account "
+                      + account
+                      + " --by receiver\"; "
+                      + howToEnd(shown))
               .setAction(shown.getAction())
               .setActionId(shown.getId())
               .setSinceMillis(action.getSinceMillis())

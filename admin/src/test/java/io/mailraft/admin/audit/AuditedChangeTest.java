@@ -1,15 +1,11 @@
 package io.mailraft.admin.audit;
 
-import io.mailraft.api.admin.ActionSelection;
-import io.mailraft.api.admin.EndActionsResponse;
-import io.mailraft.api.admin.EndActionsRequest;
-import io.mailraft.api.admin.DismissAlertsResponse;
-import io.mailraft.api.admin.DismissAlertsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.api.admin.AccountInfo;
+import io.mailraft.api.admin.ActionSelection;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.ApplyDocumentRequest;
@@ -17,6 +13,10 @@ import io.mailraft.api.admin.ApplyDocumentResponse;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ChangeMessageResponse;
 import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.DismissAlertsRequest;
+import io.mailraft.api.admin.DismissAlertsResponse;
+import io.mailraft.api.admin.EndActionsRequest;
+import io.mailraft.api.admin.EndActionsResponse;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
@@ -88,8 +88,10 @@ class AuditedChangeTest {
   @Test
   void dismissed_alerts_and_ended_actions_have_entries_of_their_own() {
     ActionSelection shop = ActionSelection.newBuilder().setAccount("shop").build();
-    DismissAlertsRequest dismiss = DismissAlertsRequest.newBuilder().setSelection(shop).setReason("seen").build();
-    EndActionsRequest end = EndActionsRequest.newBuilder().setSelection(shop).setReason("cleaned").build();
+    DismissAlertsRequest dismiss =
+        DismissAlertsRequest.newBuilder().setSelection(shop).setReason("seen").build();
+    EndActionsRequest end =
+        EndActionsRequest.newBuilder().setSelection(shop).setReason("cleaned").build();
     assertThat(change("DismissAlerts", dismiss, DismissAlertsResponse.getDefaultInstance()))
         .isEqualTo("dismiss alerts | account shop | seen");
     assertThat(change("EndActions", end, EndActionsResponse.getDefaultInstance()))

@@ -53,7 +53,8 @@ class RouteRpcTest {
         config.smtp(),
         new Router(config.zones()),
         name -> new Account(name, name.equals("trusted")),
-        () -> Optional.of(Reservations.NONE), _ -> Optional.empty());
+        () -> Optional.of(Reservations.NONE),
+        _ -> Optional.empty());
   }
 
   private RouteResponse ask(Consumer<RouteRequest.Builder> change) {

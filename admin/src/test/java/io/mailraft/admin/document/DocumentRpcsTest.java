@@ -30,6 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -73,6 +74,7 @@ class DocumentRpcsTest {
         running.orElseThrow()::cluster,
         running.orElseThrow().documentConfirmation(),
         "known"::equals,
+        Stream::empty,
         (removed, zone, _) -> moved.add(removed + " to " + zone));
   }
 

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.DiagnosticsGrpc;
+import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RouteRequest;
@@ -281,6 +283,20 @@ receivers:
         .hasMessageContaining("the account narrow cannot use the zone default");
     assertThatThrownBy(() -> node.setAccount(account("typo").setOwnZone("privat")))
         .hasMessageContaining("has no zone privat");
+  }
+
+  @Test
+  void a_document_without_the_own_zone_of_an_account_needs_force() throws Exception {
+    ApplyDocumentRequest request =
+        ApplyDocumentRequest.newBuilder()
+            .setYaml("zones: { default: {}, slow: {}, mixed: {} }")
+            .putReroutes("*", "default")
+            .setAuthor("ann")
+            .setDryRun(true)
+            .build();
+    assertThatThrownBy(
+            () -> node.admin().call(DocumentsGrpc.getApplyDocumentMethod(), request, TIMEOUT))
+        .hasMessageContainingAll("--force", "has no zone private", "bank");
   }
 
   private String zoneByRouteCommand(String account, String... headers) throws Exception {

@@ -1,14 +1,14 @@
 package io.mailraft.node.feedback;
 
-import io.mailraft.api.admin.ActionSelection;
-import io.mailraft.api.admin.ResumeRequest;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.admin.ActionSelection;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.EndActionsRequest;
 import io.mailraft.api.admin.EndActionsResponse;
+import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.api.admin.ZoneStatus;
@@ -232,7 +232,8 @@ class RefusingReceiverTest {
   }
 
   @Test
-  void i10_a_source_stays_paused_after_a_restart_until_an_operator_ends_the_pause() throws Exception {
+  void i10_a_source_stays_paused_after_a_restart_until_an_operator_ends_the_pause()
+      throws Exception {
     var _ = send("bob@blocking.example");
     AutomaticAction action = awaitAction(BLOCKING);
     assertThat(action.getAction()).isEqualTo("pause_source");

@@ -32,16 +32,28 @@ public final class ActionCommand extends AdminCommand {
 
   /** The actions that a command concerns. */
   static final class Filters {
-    @Option(names = "--account", paramLabel = "NAME", description = "Those that the mail of an account has started.")
+    @Option(
+        names = "--account",
+        paramLabel = "NAME",
+        description = "Those that the mail of an account has started.")
     private String account = "";
 
-    @Option(names = "--site", paramLabel = "HOST", description = "Those for a receiver, as \"mailraft status\" names it.")
+    @Option(
+        names = "--site",
+        paramLabel = "HOST",
+        description = "Those for a receiver, as \"mailraft status\" names it.")
     private String site = "";
 
-    @Option(names = "--source", paramLabel = "ADDRESS", description = "The pauses of an address; with --site, at one receiver.")
+    @Option(
+        names = "--source",
+        paramLabel = "ADDRESS",
+        description = "The pauses of an address; with --site, at one receiver.")
     private String source = "";
 
-    @Option(names = "--id", paramLabel = "ID", description = "Only one of them. \"mailraft status --output json\" shows its id.")
+    @Option(
+        names = "--id",
+        paramLabel = "ID",
+        description = "Only one of them. \"mailraft status --output json\" shows its id.")
     private String id = "";
   }
 
@@ -66,7 +78,8 @@ public final class ActionCommand extends AdminCommand {
             .setReason(author.reason())
             .build();
     DismissAlertsResponse response = rpc(ClusterGrpc.getDismissAlertsMethod(), request);
-    output(response, out -> print("Dismissed", response.getDismissedList(), "No alert matches.", out));
+    output(
+        response, out -> print("Dismissed", response.getDismissedList(), "No alert matches.", out));
     return 0;
   }
 
@@ -83,11 +96,15 @@ public final class ActionCommand extends AdminCommand {
             .setReason(author.reason())
             .build();
     EndActionsResponse response = rpc(ClusterGrpc.getEndActionsMethod(), request);
-    output(response, out -> print("Ended", response.getEndedList(), "No action that restricts mail matches.", out));
+    output(
+        response,
+        out ->
+            print("Ended", response.getEndedList(), "No action that restricts mail matches.", out));
     return 0;
   }
 
-  private static void print(String verb, List<AutomaticAction> actions, String none, PrintWriter out) {
+  private static void print(
+      String verb, List<AutomaticAction> actions, String none, PrintWriter out) {
     actions.forEach(action -> out.println(ConsoleText.printable(verb + ": " + describe(action))));
     if (actions.isEmpty()) {
       out.println(none);

@@ -8,7 +8,6 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -35,15 +34,17 @@ public final class ResumeCommand extends AdminCommand implements Callable<Intege
             .build();
     ResumeResponse response = rpc(ClusterGrpc.getResumeMethod(), request);
     String subject = SuspensionOptions.subject(request.getTarget());
-    output(response, out -> {
-  out.println(ConsoleText.printable(subject + result(response)));
-  for (AutomaticAction action : response.getRemainingList()) {
-    out.println(ConsoleText.printable("Still in force: " + ActionCommand.describe(action)));
-  }
-  if (response.getRemainingCount() > 0) {
-    out.println("\"mailraft action end\" ends automatic actions.");
-  }
-});
+    output(
+        response,
+        out -> {
+          out.println(ConsoleText.printable(subject + result(response)));
+          for (AutomaticAction action : response.getRemainingList()) {
+            out.println(ConsoleText.printable("Still in force: " + ActionCommand.describe(action)));
+          }
+          if (response.getRemainingCount() > 0) {
+            out.println("\"mailraft action end\" ends automatic actions.");
+          }
+        });
     return 0;
   }
 

@@ -1,7 +1,7 @@
 package io.mailraft.queue.grants;
 
-import java.util.Optional;
 import java.time.Duration;
+import java.util.Optional;
 
 /** Thrown if a message exceeds a quota in the current window. */
 public final class OverQuotaException extends Exception {
@@ -31,11 +31,16 @@ public final class OverQuotaException extends Exception {
         + QuotaCounter.word(counter.unit())
         + " per "
         + QuotaCounter.word(counter.period())
-        + retryAfter.map(time -> " is exceeded; try again in " + time.toSeconds() + " seconds").orElse(" is less than this message alone needs; send smaller messages");
+        + retryAfter
+            .map(time -> " is exceeded; try again in " + time.toSeconds() + " seconds")
+            .orElse(" is less than this message alone needs; send smaller messages");
   }
 
-  /** Returns the time until the next window begins, in whole seconds, at least 1. Empty if the message needs more than the limit, so that it fits in no window. */
-public Optional<Duration> retryAfter() {
+  /**
+   * Returns the time until the next window begins, in whole seconds, at least 1. Empty if the
+   * message needs more than the limit, so that it fits in no window.
+   */
+  public Optional<Duration> retryAfter() {
     return retryAfter;
   }
 }

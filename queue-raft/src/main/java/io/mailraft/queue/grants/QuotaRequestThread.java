@@ -1,7 +1,5 @@
 package io.mailraft.queue.grants;
 
-import java.util.OptionalInt;
-import java.util.Optional;
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.config.quota.Quotas;
@@ -9,6 +7,8 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
@@ -69,10 +69,12 @@ public final class QuotaRequestThread implements AutoCloseable {
       throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {
     Map<QuotaCounter, Long> needs = new LinkedHashMap<>();
     for (QuotaCounter counter : counters) {
-      long units = switch (counter.unit()) {
+      long units =
+          switch (counter.unit()) {
             case MESSAGES -> 1L;
             case RECIPIENTS, HIGH_PRIORITY -> (long) recipients;
-            case KIBIBYTES -> Math.max(1, Math.ceilDiv(bytes, 1024)); };
+            case KIBIBYTES -> Math.max(1, Math.ceilDiv(bytes, 1024));
+          };
       OptionalInt limit = counter.limit(quotas.get());
       if (limit.isPresent() && units > limit.getAsInt()) {
         throw new OverQuotaException(counter, limit.getAsInt(), Optional.empty());

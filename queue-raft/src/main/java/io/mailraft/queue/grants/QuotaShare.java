@@ -1,11 +1,11 @@
 package io.mailraft.queue.grants;
 
-import java.util.Optional;
 import io.mailraft.api.link.QuotaRequest;
 import io.mailraft.api.log.QuotaGrant;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -46,11 +46,11 @@ final class QuotaShare {
   private boolean recalled;
   private long lastUseAt;
   private boolean refused;
-  
+
   /** Size of the smallest message that waited for the last request. */
   private long requestedLeast;
 
-private long refusedUnits;
+  private long refusedUnits;
   private long refusedAt;
   private long rateFrom;
   private long rateNow;
@@ -158,7 +158,7 @@ private long refusedUnits;
       part = used;
     }
     request = number;
-requestedLeast = waiters.isEmpty() ? 1 : least;
+    requestedLeast = waiters.isEmpty() ? 1 : least;
     unanswered = wants;
     requestedAt = now;
     recalled = false;
@@ -199,7 +199,7 @@ requestedLeast = waiters.isEmpty() ? 1 : least;
     refused = grant.getLast();
     refusedAt = now;
     // The leader keeps units that are too few for the smallest waiting message.
-refusedUnits = Math.max(free(now) + 1, requestedLeast);
+    refusedUnits = Math.max(free(now) + 1, requestedLeast);
     return true;
   }
 

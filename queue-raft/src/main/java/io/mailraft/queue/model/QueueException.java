@@ -95,7 +95,10 @@ public final class QueueException extends Exception implements TemporaryFailure 
     this.retryAfter = Optional.empty();
   }
 
-  /** Creates an exception with the reason {@code OVER_QUOTA}, or {@code FORBIDDEN} if no retry can succeed. */
+  /**
+   * Creates an exception with the reason {@code OVER_QUOTA}, or {@code FORBIDDEN} if no retry can
+   * succeed.
+   */
   public QueueException(OverQuotaException over) {
     super(String.valueOf(over.getMessage()), over);
     this.reason = over.retryAfter().isPresent() ? Reason.OVER_QUOTA : Reason.FORBIDDEN;

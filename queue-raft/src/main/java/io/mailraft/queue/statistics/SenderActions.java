@@ -207,7 +207,7 @@ public final class SenderActions implements KeyValueTable.Listener {
 
   /**
    * Returns the key of an action. Rules with the same trigger and effect share a key. It is a hash,
- * because the id of an account can be too long.
+   * because the id of an account can be too long.
    */
   public static String key(StoredSenderAction action) {
     long millis = Math.max(0, action.getUntilMillis() - action.getSinceMillis());

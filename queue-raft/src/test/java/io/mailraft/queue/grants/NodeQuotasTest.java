@@ -44,7 +44,8 @@ final class NodeQuotasTest {
                     .setRequestNumber(request.getRequestNumber())
                     .setWindowMillis(HOUR)
                     .setPart(part)
-                    .setLast(last).setLimit(100))
+                    .setLast(last)
+                    .setLimit(100))
             .build(),
         1,
         epoch);

@@ -1,20 +1,18 @@
 package io.mailraft.system.delivery;
 
 import static java.util.Objects.requireNonNull;
-import java.util.stream.Collectors;
-import java.util.Map;
-import io.mailraft.api.admin.AutomaticAction;
-import io.mailraft.api.admin.StatusResponse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StatusRequest;
+import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.harness.InTier;
@@ -30,6 +28,8 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -178,8 +178,14 @@ class HarmfulSendersTest {
     String key = account("watched", Role.MANAGE);
     send(key, "gone", 12, "example.com");
     List<String> all = List.of("alert", "change_zone", "lower_priority", "suspend");
-    Await.until(ClusterRun.TIMEOUT, "all actions", () -> actions("watched").keySet().containsAll(all));
-    Await.until(ClusterRun.TIMEOUT, "the suspension", () -> status().getSuspensionsList().stream().anyMatch(one -> one.getName().equals("watched")));
+    Await.until(
+        ClusterRun.TIMEOUT, "all actions", () -> actions("watched").keySet().containsAll(all));
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the suspension",
+        () ->
+            status().getSuspensionsList().stream()
+                .anyMatch(one -> one.getName().equals("watched")));
 
     assertThat(mailraft("action", "dismiss", "--account", "watched", "--reason", "seen"))
         .contains("Dismissed: account watched: alert (unknown_recipients)");
@@ -204,7 +210,8 @@ class HarmfulSendersTest {
 
   private StatusResponse status() {
     try (AdminClient client = node.adminClient()) {
-      return client.call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), ClusterRun.TIMEOUT);
+      return client.call(
+          ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), ClusterRun.TIMEOUT);
     } catch (AdminException e) {
       throw new IllegalStateException(e);
     }
