@@ -1,6 +1,5 @@
 package io.mailraft.admin;
 
-import io.mailraft.admin.call.DeliveryStateNames;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ChangeMessageResponse;
 import io.mailraft.api.admin.ChangedDelivery;
@@ -9,6 +8,7 @@ import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
+import io.mailraft.queue.query.DeliveryStatus;
 import java.util.Locale;
 import java.util.NoSuchElementException;
 import org.slf4j.Logger;
@@ -74,7 +74,7 @@ final class ChangeMessageRpc {
               .setSeq(changed.row().seq())
               .setRecipient(changed.row().delivery().getAddress())
               .setResult(changed.result().name().toLowerCase(Locale.ROOT))
-              .setState(DeliveryStateNames.state(changed.row())));
+              .setState(DeliveryStatus.of(changed.row()).stateName()));
     }
   }
 }

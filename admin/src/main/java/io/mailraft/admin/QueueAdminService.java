@@ -34,13 +34,12 @@ import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
-import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.queue.selection.SelectionList;
 import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import java.time.InstantSource;
-import java.util.Locale;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 
@@ -96,6 +95,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   private SelectedDelivery delivery(Row row) {
     Envelope envelope = row.message().getEnvelope();
     StoredDelivery delivery = row.delivery();
+    DeliveryStatus status = DeliverySelection.status(row);
     return SelectedDelivery.newBuilder()
         .setId(row.id().message().toString())
         .setSeq(row.id().seq())
@@ -107,13 +107,15 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         .setDomain(delivery.getDomain())
         .setSite(DeliverySelection.host(delivery))
         .setSource(delivery.getSource())
-        .setState(DeliverySelection.state(row).name().toLowerCase(Locale.ROOT))
+        .setState(status.stateName())
         .setAttempts(delivery.getAttempts())
         .setAcceptedMillis(row.message().getStampMillis())
         .setNextMillis(
             delivery.getState() == DeliveryState.DELIVERY_DEFERRED ? delivery.getNextMillis() : 0)
-        .setCategory(ReplyCategories.name(delivery.getCategory()))
-        .setReply(delivery.getReply())
+        .setCategory(status.category())
+        .setReply(status.reply())
+        .setLateBounce(status.lateBounce())
+        .setComplained(status.complained())
         .addAllTags(envelope.getTagsList())
         .build();
   }

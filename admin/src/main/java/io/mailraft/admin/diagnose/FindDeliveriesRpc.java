@@ -5,11 +5,10 @@ import io.mailraft.api.admin.FindDeliveriesResponse;
 import io.mailraft.api.admin.FoundDelivery;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessagePage;
+import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery;
-import io.mailraft.queue.query.MessageQuery.State;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /** Handler of {@code mailraft why ADDRESS}: finds the newest deliveries to an address. */
@@ -54,6 +53,7 @@ public final class FindDeliveriesRpc {
         FindDeliveriesResponse.newBuilder().setMore(page.next().isPresent());
     for (MessagePage.Match match : page.messages()) {
       for (ListedDelivery listed : match.deliveries()) {
+        DeliveryStatus status = DeliveryStatus.of(listed);
         response.addDeliveries(
             FoundDelivery.newBuilder()
                 .setId(match.message().id().toString())
@@ -61,8 +61,10 @@ public final class FindDeliveriesRpc {
                 .setSender(match.message().envelope().getSender())
                 .setSubject(match.message().envelope().getSubject())
                 .setAcceptedMillis(match.message().envelope().getAcceptedMillis())
-                .setState(State.of(listed).name().toLowerCase(Locale.ROOT))
-                .setReply(listed.delivery().getReply()));
+                .setState(status.stateName())
+                .setReply(status.reply())
+                .setLateBounce(status.lateBounce())
+                .setComplained(status.complained()));
       }
     }
     return response.build();

@@ -1,6 +1,5 @@
 package io.mailraft.admin.diagnose;
 
-import io.mailraft.admin.call.DeliveryStateNames;
 import io.mailraft.admin.call.TlsText;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.admin.WaitingDelivery;
@@ -27,7 +26,7 @@ import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.OpenMessage;
-import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.shard.IncidentTable;
@@ -313,20 +312,20 @@ public final class WhyRpc {
 
   private static WaitingDelivery.Builder delivery(ListedDelivery row, Attempt last) {
     StoredDelivery stored = row.delivery();
+    DeliveryStatus status = DeliveryStatus.of(row);
     return WaitingDelivery.newBuilder()
         .setSeq(row.seq())
         .setRecipient(stored.getAddress())
         .setZone(stored.getZone())
         .setDomain(stored.getDomain())
-        .setState(DeliveryStateNames.state(row))
+        .setState(status.stateName())
         .setAttempts(stored.getAttempts())
         .setNextMillis(
             stored.getState() == DeliveryState.DELIVERY_DEFERRED ? stored.getNextMillis() : 0)
-        .setReply(
-            stored.getState() == DeliveryState.HELD && stored.getHeldReason().isEmpty()
-                ? ""
-                : stored.getReply())
-        .setCategory(ReplyCategories.name(stored.getCategory()))
+        .setReply(status.reply())
+        .setLateBounce(status.lateBounce())
+        .setComplained(status.complained())
+        .setCategory(status.category())
         .setTls(last.equals(Attempt.getDefaultInstance()) ? "" : tls(last))
         .setSignature(last.getSignature());
   }

@@ -158,6 +158,13 @@ export const stateText = (state) => (state === "claimed" ? "in progress" : state
 
 export const State = ({ value }) => html`<span class="state ${toneOf(value)}">${stateText(value)}</span>`;
 
+/** State of a delivery, together with the reports about it. */
+export const DeliveryState = ({ delivery }) => html`
+  <${State} value=${delivery.state} />
+  ${delivery.lateBounce && html` <span class="muted">after acceptance</span>`}
+  ${delivery.complained && html` <${State} value="complained" />`}
+`;
+
 /** Category of a refusal: "rate_limited" as "rate limited". */
 export const words = (category) => String(category ?? "").replaceAll("_", " ").replace(/\b(ip|dns|tls)\b/g, (word) => word.toUpperCase());
 

@@ -57,7 +57,7 @@ export function WaitingPanel({ id, delivery, alone, onDone }) {
         Priority ${delivery.priority}. Deliveries ahead: about ${number(delivery.ahead)}.
         ${delivery.estimatedMillis > 0 && html` Estimated attempt: <${Time} at=${delivery.estimatedMillis} />.`}
       </p>`}
-      ${delivery.reply && html`<p>${words(delivery.category)} <${Text} class="reply" value=${delivery.reply} /></p>`}
+      ${delivery.reply && delivery.state !== "held" && html`<p>${words(delivery.category)} <${Text} class="reply" value=${delivery.reply} /></p>`}
       <p class="actions">
         ${remedies.map((remedy) => html`<${Remedy} kind=${remedy} id=${id} delivery=${delivery} onDone=${onDone} />`)}
         ${!remedies.includes("resume") && html`<${SuspensionButton} kind="domain" name=${delivery.domain} suspended=${false} onDone=${onDone} />`}

@@ -3,18 +3,29 @@ package io.mailraft.node.feedback;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
+import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.DeliveryStatistics;
+import io.mailraft.api.admin.FindDeliveriesRequest;
+import io.mailraft.api.admin.FoundDelivery;
 import io.mailraft.api.admin.GetKeyRotationRequest;
 import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.NodesGrpc;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.RotateKeysRequest;
+import io.mailraft.api.admin.SelectedDelivery;
+import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.api.admin.WaitingDelivery;
+import io.mailraft.api.admin.WhyRequest;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
@@ -29,6 +40,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -219,6 +231,118 @@ class IncomingReportsTest {
     assertThat(get("/v1/suppressions?address=" + recipient)).contains("\"suppressions\":[]");
     assertThat(get("/v1/messages/" + id + "/events"))
         .contains("bounce-reported", "\"category\":\"" + category + "\"");
+  }
+
+  /** Returns state, marks and reply of the only delivery of a message, from each view. */
+  private List<String> answers(String id, String recipient, String state) throws Exception {
+    List<String> answers = new ArrayList<>();
+    for (String path :
+        List.of("/v1/messages/" + id, "/v1/messages?recipient=" + recipient + "&state=" + state)) {
+      JsonNode row = new ObjectMapper().readTree(get(path)).findPath("deliveries").path(0);
+      answers.add(
+          answer(
+              row.path("state").asText(),
+              row.has("lateBounce"),
+              row.has("complained"),
+              row.path("reply").asText()));
+    }
+    WaitingDelivery why =
+        node.admin()
+            .call(QueueAdminGrpc.getWhyMethod(), WhyRequest.newBuilder().setId(id).build(), TIMEOUT)
+            .getDeliveries(0);
+    answers.add(answer(why.getState(), why.getLateBounce(), why.getComplained(), why.getReply()));
+    FoundDelivery found =
+        node.admin()
+            .call(
+                QueueAdminGrpc.getFindDeliveriesMethod(),
+                FindDeliveriesRequest.newBuilder().setRecipient(recipient).build(),
+                TIMEOUT)
+            .getDeliveries(0);
+    answers.add(
+        answer(found.getState(), found.getLateBounce(), found.getComplained(), found.getReply()));
+    SelectedDelivery listed =
+        list(Selection.newBuilder().addMessages(id).addStates(state)).getFirst();
+    answers.add(
+        answer(
+            listed.getState(), listed.getLateBounce(), listed.getComplained(), listed.getReply()));
+    return answers;
+  }
+
+  private static String answer(String state, boolean lateBounce, boolean complained, String reply) {
+    return state + (lateBounce ? " late" : "") + (complained ? " complained" : "") + ": " + reply;
+  }
+
+  private List<SelectedDelivery> list(Selection.Builder selection) throws Exception {
+    return node.admin()
+        .call(
+            QueueAdminGrpc.getListDeliveriesMethod(),
+            ListDeliveriesRequest.newBuilder().setSelection(selection).build(),
+            TIMEOUT)
+        .getDeliveriesList();
+  }
+
+  @Test
+  void i2_all_views_show_the_first_late_bounce_until_a_complaint_proves_the_arrival()
+      throws Exception {
+    String recipient = "alias@views.example";
+    String id = deliver(recipient);
+    node.awaitTimeline(id, "delivered");
+    String path = returnPath(recipient);
+
+    for (String reply :
+        List.of("552 5.2.2 Mailbox full", "550 5.7.1 Spam", "552 5.2.2 Mailbox full")) {
+      assertThat(report("bounce", path, recipient, reply.substring(4, 9), reply))
+          .startsWith("250 ");
+    }
+    assertThat(answers(id, recipient, "bounced"))
+        .containsOnly("bounced late: 552 5.2.2 Mailbox full");
+    assertThat(get("/emails/" + id)).contains("\"last_event\":\"bounced\"");
+    assertThat(get("/v1/messages?state=delivered&recipient=" + recipient)).doesNotContain(id);
+    assertThat(list(Selection.newBuilder().addMessages(id).addStates("delivered"))).isEmpty();
+    assertThat(
+            list(
+                Selection.newBuilder()
+                    .addMessages(id)
+                    .addStates("bounced")
+                    .addCategories("mailbox_full")))
+        .extracting(SelectedDelivery::getCategory)
+        .containsExactly("mailbox_full");
+    assertThat(node.timeline(id))
+        .containsOnlyOnce("Mailbox full")
+        .containsOnlyOnce("\"type\":\"delivered\"");
+
+    assertThat(report("complaint", "abuse@bounces.example.com", path)).startsWith("250 ");
+    assertThat(Set.copyOf(answers(id, recipient, "delivered")))
+        .singleElement()
+        .asString()
+        .startsWith("delivered complained: 250 ");
+    assertThat(get("/emails/" + id)).contains("\"last_event\":\"complained\"");
+  }
+
+  @Test
+  void all_views_show_why_a_delivery_is_held() throws Exception {
+    String recipient = "held@views.example";
+    Matcher id =
+        ID.matcher(
+            post(
+                "/v1/messages",
+                "{'from': 'shop@example.com', 'to': '"
+                    + recipient
+                    + "', 'text': 'x', 'sendAt': '1d'}"));
+    assertThat(id.find()).isTrue();
+    var _ =
+        node.admin()
+            .call(
+                QueueAdminGrpc.getChangeMessageMethod(),
+                ChangeMessageRequest.newBuilder()
+                    .setId(id.group(1))
+                    .setOperation("hold")
+                    .setAuthor("ann")
+                    .setReason("wrong price")
+                    .build(),
+                TIMEOUT);
+    assertThat(answers(id.group(1), recipient, "held"))
+        .containsOnly("held: held by ann: wrong price");
   }
 
   @Test

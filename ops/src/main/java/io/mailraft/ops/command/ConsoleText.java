@@ -15,6 +15,11 @@ import java.util.stream.Collectors;
 public final class ConsoleText {
   private ConsoleText() {}
 
+  /** Returns the state of a delivery, together with the reports about it. */
+  public static String state(String state, boolean lateBounce, boolean complained) {
+    return state + (lateBounce ? " after acceptance" : "") + (complained ? ", complained" : "");
+  }
+
   /** Replaces control characters, which a terminal would interpret. */
   public static String printable(String text) {
     StringBuilder result = new StringBuilder(text.length());

@@ -81,7 +81,8 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
                   ConsoleText.time(delivery.getAcceptedMillis()),
                   "<" + delivery.getSender() + ">",
                   delivery.getSubject(),
-                  delivery.getState(),
+                  ConsoleText.state(
+                      delivery.getState(), delivery.getLateBounce(), delivery.getComplained()),
                   delivery.getReply());
             }
             table.print(out);
@@ -127,7 +128,8 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
                   + "> zone "
                   + delivery.getZone()
                   + ": "
-                  + delivery.getState()
+                  + ConsoleText.state(
+                      delivery.getState(), delivery.getLateBounce(), delivery.getComplained())
                   + (delivery.getPriority().equals("normal")
                       ? ""
                       : ", priority " + delivery.getPriority())
@@ -156,7 +158,8 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
                             ConsoleText.time(delivery.getEstimatedMillis()),
                             duration(delivery.getEstimatedMillis() - why.getNowMillis()))));
       }
-      if (!delivery.getReply().isEmpty()) {
+      // The reason "held" has shown the same text.
+      if (!delivery.getReply().isEmpty() && !delivery.getState().equals("held")) {
         out.println(ConsoleText.printable("  last reply: " + delivery.getReply()));
       }
       if (!delivery.getCategory().isEmpty()) {

@@ -83,7 +83,8 @@ final class MessageListCommand extends AdminCommand implements Callable<Integer>
           "<" + delivery.getSender() + ">",
           "<" + delivery.getRecipient() + ">",
           delivery.getZone(),
-          delivery.getState(),
+          ConsoleText.state(
+              delivery.getState(), delivery.getLateBounce(), delivery.getComplained()),
           delivery.getAttempts(),
           delivery.getReply());
     }

@@ -137,7 +137,8 @@ final class MessageShowCommand extends AdminCommand implements Callable<Integer>
             delivery.getSeq(),
             delivery.getRecipient(),
             delivery.getZone(),
-            delivery.getState(),
+            ConsoleText.state(
+                delivery.getState(), delivery.getLateBounce(), delivery.getComplained()),
             delivery.getAttempts(),
             delivery.getReply());
       }

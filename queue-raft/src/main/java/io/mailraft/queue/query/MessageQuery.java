@@ -83,9 +83,11 @@ public record MessageQuery(
     CANCELLED,
     SUPPRESSED;
 
-    /** Returns the state of a listed delivery. */
+    /** Returns the state of a listed delivery, as in its {@link DeliveryStatus}. */
     public static State of(ListedDelivery listed) {
-      return of(listed.delivery().getState(), listed.claimed());
+      return DeliveryStatus.isLateBounce(listed.delivery())
+          ? BOUNCED
+          : of(listed.delivery().getState(), listed.claimed());
     }
 
     private static State of(DeliveryState stored, boolean claimed) {

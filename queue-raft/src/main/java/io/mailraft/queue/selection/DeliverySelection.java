@@ -13,6 +13,7 @@ import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import io.mailraft.queue.shard.TimelineReader;
@@ -248,7 +249,7 @@ public final class DeliverySelection {
         && includes(domains, delivery.getDomain())
         && includes(sources, delivery.getSource())
         && (sites.isEmpty() || matchesSite(delivery))
-        && (categories.isEmpty() || categories.contains(delivery.getCategory()))
+        && (categories.isEmpty() || categories.contains(DeliveryStatus.lastRefusal(delivery)))
         && (recipients.isEmpty()
             || matchesMailbox(recipients, delivery.getAddress(), delivery.getDomain()))
         && matches(row.id().message(), row.message());
@@ -308,8 +309,16 @@ public final class DeliverySelection {
 
   /** Returns the state of a delivery. */
   public static State state(Row row) {
-    return State.of(
-        new ListedDelivery(row.id().message(), row.id().seq(), row.delivery(), row.claimed()));
+    return State.of(listed(row));
+  }
+
+  /** Returns the status of a delivery. */
+  public static DeliveryStatus status(Row row) {
+    return DeliveryStatus.of(listed(row));
+  }
+
+  private static ListedDelivery listed(Row row) {
+    return new ListedDelivery(row.id().message(), row.id().seq(), row.delivery(), row.claimed());
   }
 
   /** Returns the name of the account that sent a message; empty if none did. */

@@ -8,6 +8,7 @@ import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.api.log.ReportKind;
 import io.mailraft.api.log.RequeueDue;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.RescheduleDeliveries;
@@ -17,6 +18,7 @@ import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.api.stored.StoredReport;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.raft.ApplyException;
@@ -859,7 +861,7 @@ final class DeliveryTable {
       return false;
     }
     StoredDelivery before = found.get();
-    if (before.getReportToken() == report.getToken()) {
+    if (isRepeated(before, report)) {
       return true; // The record or the report was repeated.
     }
     StoredEvent.Builder event =
@@ -872,7 +874,7 @@ final class DeliveryTable {
     int trustedBit = report.getTrusted() ? kindBit << Short.SIZE : 0;
     byte[] key = ShardKeys.delivery(delivery);
     byte[] row =
-        before.toBuilder()
+        withFirstReport(before, report)
             .setReportToken(report.getToken())
             .setCountedReports(before.getCountedReports() | kindBit | trustedBit)
             .setEvents(
@@ -891,6 +893,26 @@ final class DeliveryTable {
       timelines.endedChanged(before.getSerializedSize(), row.length);
     }
     return true;
+  }
+
+  private static boolean isRepeated(StoredDelivery row, AddReport report) {
+    long token = report.getToken();
+    return row.getReportToken() == token
+        || (row.hasReportedBounce() && row.getReportedBounce().getToken() == token)
+        || (row.hasComplaint() && row.getComplaint().getToken() == token);
+  }
+
+  /** Returns a row with a report, if this is its first bounce or its first complaint. */
+  private static StoredDelivery.Builder withFirstReport(StoredDelivery row, AddReport report) {
+    StoredDelivery.Builder changed = row.toBuilder();
+    StoredReport.Builder first = StoredReport.newBuilder().setToken(report.getToken());
+    if (report.getKind() == ReportKind.BOUNCE_REPORT && !row.hasReportedBounce()) {
+      changed.setReportedBounce(
+          first.setReply(report.getText()).setCategoryValue(report.getCategoryValue()));
+    } else if (report.getKind() == ReportKind.COMPLAINT_REPORT && !row.hasComplaint()) {
+      changed.setComplaint(first);
+    }
+    return changed;
   }
 
   /** Adds an event to the timeline. Returns the new number of events of the delivery. */

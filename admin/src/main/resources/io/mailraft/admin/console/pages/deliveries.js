@@ -6,7 +6,7 @@ import { OperationButtons } from "../operations.js";
 import { link } from "../router.js";
 import { FilterBar, selectionOf } from "../selection.js";
 import { SuspensionButton } from "../suspension.js";
-import { Age, Cluster, Empty, Problem, State, Table, Text, Time, html, openDeliveries, words } from "../ui.js";
+import { Age, Cluster, DeliveryState, Empty, Problem, Table, Text, Time, html, openDeliveries, words } from "../ui.js";
 import { QueueTabs } from "./queue.js";
 
 const PAGE_SIZE = 100;
@@ -78,7 +78,7 @@ const DeliveryTable = ({ deliveries, total }) => html`
           <tr key=${delivery.id + delivery.seq}>
             <th><a href=${link(["messages", delivery.id], { seq: delivery.seq })}><${Text} value=${delivery.recipient} /></a></th>
             <td class="subject"><${Text} value=${delivery.subject} /></td>
-            <td><${State} value=${delivery.state} /></td>
+            <td><${DeliveryState} delivery=${delivery} /></td>
             <td><${Age} since=${delivery.acceptedMillis} /></td>
             <td><${Time} at=${delivery.nextMillis} /></td>
             <td>${delivery.zone}</td>

@@ -6,7 +6,7 @@ import { LogSearch } from "../log.js";
 import { ObjectLink } from "../restrictions.js";
 import { changeFilters } from "../router.js";
 import { Timeline } from "../timeline.js";
-import { CopyButton, Empty, Problem, Result, State, Table, Text, Time, html, plural, useAction, useRole, words } from "../ui.js";
+import { CopyButton, DeliveryState, Empty, Problem, Result, Table, Text, Time, html, plural, useAction, useRole, words } from "../ui.js";
 import { WaitingPanel } from "../waiting.js";
 
 const EVENTS_PAGE = 1000;
@@ -16,7 +16,7 @@ export function Message({ route, name: id }) {
   const message = useCall(paths.message(id));
   const why = useCall(paths.why(id), true);
   // The timeline is read again whenever the state of a delivery changes.
-  const progress = JSON.stringify((why.data?.deliveries ?? []).map((delivery) => [delivery.state, delivery.attempts, delivery.nextMillis]));
+  const progress = JSON.stringify((why.data?.deliveries ?? []).map((delivery) => [delivery.state, delivery.complained, delivery.attempts, delivery.nextMillis]));
   const events = useEvents(id, progress);
   useEffect(() => {
     if (why.data) {
@@ -63,6 +63,7 @@ function Details({ message, why, events, seq, reload }) {
       <dl class="facts">
         <div><dt>From</dt><dd><${Text} value=${message.from || "<>"} /></dd></div>
         <div><dt>To</dt><dd>${deliveries.length === 1 ? html`<${Text} value=${deliveries[0].recipient} />` : plural(message.recipients, "recipient")}</dd></div>
+        ${deliveries.length === 1 && !OPEN.includes(deliveries[0].state) && html`<div><dt>State</dt><dd><${DeliveryState} delivery=${deliveries[0]} /></dd></div>`}
         <div><dt>Accepted</dt><dd><${Time} at=${message.accepted} /></dd></div>
         ${message.user && html`<div><dt>Account</dt><dd><${ObjectLink} kind="account" value=${message.user} /></dd></div>`}
         ${message.tags?.length > 0 && html`<div><dt>Tags</dt><dd><${Text} value=${message.tags.join(", ")} /></dd></div>`}
@@ -104,7 +105,7 @@ const Recipients = ({ deliveries, selected }) => html`
                   <${Text} value=${delivery.recipient} />
                 </button>
               </th>
-              <td><${State} value=${delivery.state} /></td>
+              <td><${DeliveryState} delivery=${delivery} /></td>
               <td>${delivery.zone}</td>
               <td class="number">${delivery.attempts}</td>
               <td>${delivery.next && html`<${Time} at=${delivery.next} />`}</td>

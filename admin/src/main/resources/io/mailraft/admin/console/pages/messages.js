@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { get, paths } from "../api.js";
 import { LogSearch } from "../log.js";
 import { changeFilters, link, open } from "../router.js";
-import { Choice, Empty, Problem, State, Table, Text, Time, html, number } from "../ui.js";
+import { Choice, DeliveryState, Empty, Problem, Table, Text, Time, html, number } from "../ui.js";
 
 const ID = /^[0-9a-f]{18}$/;
 const DOMAIN = /^[^\s.]+\.\S+$/;
@@ -119,7 +119,7 @@ const MessageTable = ({ messages }) => html`
               <${Text} value=${first.recipient} /> ${message.recipients > 1 && html`<span class="muted">+${number(message.recipients - 1)}</span>`}
             </td>
             <td><${Text} value=${message.from || "<>"} /></td>
-            <td>${first.state && html`<${State} value=${first.state} />`}</td>
+            <td>${first.state && html`<${DeliveryState} delivery=${first} />`}</td>
             <td><${Time} at=${message.accepted} /></td>
             <td class="reason"><${Text} class="reply" value=${first.reply} /></td>
           </tr>

@@ -28,6 +28,7 @@ import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OperationRequest;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
+import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.query.MessageQuery.State;
@@ -360,6 +361,9 @@ final class EmailEndpoints {
     }
     if (states.contains(State.SUPPRESSED)) {
       return "suppressed";
+    }
+    if (deliveries.stream().map(DeliveryStatus::of).anyMatch(DeliveryStatus::complained)) {
+      return "complained";
     }
     return states.contains(State.CANCELLED) ? "canceled" : "delivered";
   }

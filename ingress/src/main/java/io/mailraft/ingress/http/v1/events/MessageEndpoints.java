@@ -17,7 +17,7 @@ import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessagePage;
 import io.mailraft.queue.model.MessageSummary;
-import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.query.WaitEstimates;
@@ -244,16 +244,23 @@ final class MessageEndpoints {
 
   private static void delivery(JsonGenerator json, ListedDelivery listed) throws IOException {
     StoredDelivery row = listed.delivery();
+    DeliveryStatus status = DeliveryStatus.of(listed);
     json.writeNumberField("seq", listed.seq());
     json.writeStringField("recipient", row.getAddress());
     json.writeStringField("zone", row.getZone());
-    json.writeStringField("state", SearchParameters.name(State.of(listed)));
+    json.writeStringField("state", status.stateName());
+    if (status.lateBounce()) {
+      json.writeBooleanField("lateBounce", true);
+    }
+    if (status.complained()) {
+      json.writeBooleanField("complained", true);
+    }
     json.writeStringField("priority", Flows.priority(row.getPriority()).text());
     json.writeNumberField("attempts", row.getAttempts());
     time(json, "last", row.getLastMillis());
     time(json, "next", row.getNextMillis());
-    EventJson.text(json, "reply", row.getReply());
-    EventJson.text(json, "category", ReplyCategories.name(row.getCategory()));
+    EventJson.text(json, "reply", status.reply());
+    EventJson.text(json, "category", status.category());
   }
 
   private static void time(JsonGenerator json, String name, long millis) throws IOException {
