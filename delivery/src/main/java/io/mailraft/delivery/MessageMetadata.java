@@ -28,7 +28,7 @@ import java.util.OptionalLong;
  * @param bornNanos {@link System#nanoTime} at which the message had the age 0
  * @param deadlineNanos {@link System#nanoTime} after which no attempt may begin; empty for no limit
  * @param addedHeader header fields that this attempt adds, each with its CRLF; usually empty
- * @param list list that the message names; empty if none
+ * @param list list to which the message belongs; empty if none
  */
 public record MessageMetadata(
     String sender,

@@ -7,6 +7,9 @@ public final class ListNames {
   /** Maximum length of a name. */
   public static final int CHARS_MAX = 64;
 
+  /** Stands for all lists of an account in the suppression list. No list has this name. */
+  public static final String ANY = "*";
+
   /** Description of valid names, for error messages. */
   public static final String FORM =
       "1 to " + CHARS_MAX + " letters, digits, dots, hyphens or underscores";

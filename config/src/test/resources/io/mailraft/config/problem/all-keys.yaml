@@ -93,7 +93,7 @@ replies:
   - { match: too many, host: "*.example.net", category: rate_limited, action: slow_down }
 notifications: { default: [failure], delayAfter: 4h }
 mailerDaemon: { name: Mail Delivery, address: mailer-daemon@example.com, postmaster: postmaster@example.com }
-suppression: { unknownRecipients: 90d, complaints: 3650d, maxEntriesPerAccount: 5000, maxEntriesForAllMail: 50000 }
+suppression: { unknownRecipients: 90d, complaints: 3650d, listComplaintsStopAllMail: true, maxEntriesPerAccount: 5000, maxEntriesForAllMail: 50000 }
 reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [bulk], forwardToSender: false }
 unsubscribe: { url: "https://unsubscribe.example.com" }
 hooks:

@@ -104,7 +104,7 @@ public final class ReportRecorder {
         known ? "" : ", timeline deleted");
     String account = SuppressionAccounts.of(message.envelope());
     if (report.kind() == ReportKind.COMPLAINT_REPORT) {
-      suppression.addComplaint(recipient, account, id);
+      suppression.addComplaint(recipient, message.envelope(), id);
     } else if (unknown) {
       suppression.add(suppression.unknownRecipient(recipient, account, id).stream().toList());
     }

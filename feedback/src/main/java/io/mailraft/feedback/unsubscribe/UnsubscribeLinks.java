@@ -120,7 +120,8 @@ public final class UnsubscribeLinks {
         !claim.flow().sender().owner().isEmpty(),
         SuppressionAccounts.of(claim),
         claim.message().list().orElseThrow().name(),
-        claim.recipient());
+        claim.recipient(),
+        claim.flow().sender().domain());
   }
 
   /**

@@ -1,14 +1,11 @@
 package io.mailraft.feedback.unsubscribe;
 
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
-import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.value.AsciiCase;
@@ -29,13 +26,6 @@ public final class UnsubscribeService implements HttpService {
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(10);
   private static final String FIELD = "list-unsubscribe";
 
-  private static final String FORM =
-      """
-      <form method="post">
-      <input type="hidden" name="List-Unsubscribe" value="One-Click">
-      <button>Unsubscribe</button>
-      </form>""";
-
   private final UnsubscribeLinks links;
   private final UnsubscriptionRecorder recorder;
 
@@ -50,11 +40,10 @@ public final class UnsubscribeService implements HttpService {
     context.setRequestTimeout(BODY_TIMEOUT);
     HttpMethod method = request.method();
     if (method != HttpMethod.POST && method != HttpMethod.GET && method != HttpMethod.HEAD) {
-      return page(
+      return UnsubscribePage.error(
           ResponseHeaders.builder(HttpStatus.METHOD_NOT_ALLOWED)
               .set(HttpHeaderNames.ALLOW, "GET, HEAD, POST"),
-          "Use GET or POST.",
-          "");
+          "Use GET or POST.");
     }
     Optional<byte[]> key = links.key();
     if (key.isEmpty()) {
@@ -64,18 +53,14 @@ public final class UnsubscribeService implements HttpService {
     Optional<UnsubscribeToken> found =
         UnsubscribeToken.open(path.substring(path.lastIndexOf('/') + 1), key.get());
     if (found.isEmpty()) {
-      return page(HttpStatus.NOT_FOUND, "This link is not valid. Check that it is complete.");
+      return error(HttpStatus.NOT_FOUND, "This link is not valid. Check that it is complete.");
     }
     UnsubscribeToken token = found.get();
     if (links.isExpired(token)) {
-      return page(HttpStatus.GONE, "This link has expired. Use the link in a newer message.");
+      return error(HttpStatus.GONE, "This link has expired. Use the link in a newer message.");
     }
     if (method != HttpMethod.POST) {
-      // Names of lists have no characters with a meaning in HTML.
-      return page(
-          ResponseHeaders.builder(HttpStatus.OK),
-          "Do you want to unsubscribe from the list " + token.list() + "?",
-          FORM);
+      return UnsubscribePage.question(token);
     }
     return RequestEnd.respondLater(
         context,
@@ -86,19 +71,14 @@ public final class UnsubscribeService implements HttpService {
       ServiceRequestContext context, UnsubscribeToken token, String body) {
     if (!isOneClick(body)) {
       return CompletableFuture.completedFuture(
-          page(
+          error(
               HttpStatus.BAD_REQUEST,
               "The request must have the form field List-Unsubscribe=One-Click."));
     }
     context.clearRequestTimeout(); // The writes have their own timeouts.
     return recorder
         .record(token)
-        .thenApply(
-            stored ->
-                stored
-                    ? page(
-                        HttpStatus.OK, "You are unsubscribed from the list " + token.list() + ".")
-                    : unavailable());
+        .thenApply(stored -> stored ? UnsubscribePage.confirmation(token) : unavailable());
   }
 
   /**
@@ -111,39 +91,13 @@ public final class UnsubscribeService implements HttpService {
   }
 
   private static HttpResponse unavailable() {
-    return page(
+    return UnsubscribePage.error(
         ResponseHeaders.builder(HttpStatus.SERVICE_UNAVAILABLE)
             .set(HttpHeaderNames.RETRY_AFTER, "30"),
-        "The service is temporarily unavailable. Try again later.",
-        "");
+        "The service is temporarily unavailable. Try again later.");
   }
 
-  private static HttpResponse page(HttpStatus status, String text) {
-    return page(ResponseHeaders.builder(status), text, "");
-  }
-
-  private static HttpResponse page(ResponseHeadersBuilder headers, String text, String form) {
-    String html =
-        """
-      <!DOCTYPE html>
-      <html lang="en">
-      <meta name="viewport" content="width=device-width, initial-scale=1">
-      <title>Unsubscribe</title>
-      <p>%s</p>
-      %s
-      </html>
-      """
-            .formatted(text, form);
-    return HttpResponse.of(
-        headers
-            .contentType(MediaType.HTML_UTF_8)
-            .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
-            .set(
-                HttpHeaderNames.CONTENT_SECURITY_POLICY,
-                "default-src 'none'; form-action 'self'; frame-ancestors 'none'")
-            .set(HttpHeaderNames.REFERRER_POLICY, "no-referrer")
-            .set("x-robots-tag", "noindex")
-            .build(),
-        HttpData.ofUtf8(html));
+  private static HttpResponse error(HttpStatus status, String text) {
+    return UnsubscribePage.error(ResponseHeaders.builder(status), text);
   }
 }

@@ -26,6 +26,7 @@ import javax.crypto.spec.SecretKeySpec;
  * @param lastDay last day of the validity, in days since 1970
  * @param owned whether the account owns the message; false for a user whom a trusted client named
  * @param account id of the account in the suppression list; empty if none
+ * @param senderDomain domain of the From field, which the page shows; empty if there is none
  */
 record UnsubscribeToken(
     long lastDay,
@@ -34,9 +35,10 @@ record UnsubscribeToken(
     boolean owned,
     String account,
     String list,
-    String recipient) {
+    String recipient,
+    String senderDomain) {
   private static final int TAG_BYTES = 16;
-  private static final int FIELDS = 7;
+  private static final int FIELDS = 8;
   private static final String SEPARATOR = "\n";
 
   /** Returns the token in characters that need no escapes in a URL. */
@@ -50,6 +52,7 @@ record UnsubscribeToken(
                 owned ? "1" : "",
                 list,
                 recipient,
+                senderDomain,
                 account)
             .getBytes(UTF_8);
     byte[] tag = tag(key, fields);
@@ -82,9 +85,10 @@ record UnsubscribeToken(
             MessageId.parse(fields.get(1)),
             Integer.parseInt(fields.get(2)),
             !fields.get(3).isEmpty(),
-            fields.get(6),
+            fields.get(7),
             fields.get(4),
-            fields.get(5)));
+            fields.get(5),
+            fields.get(6)));
   }
 
   private static byte[] tag(byte[] key, byte[] fields) {

@@ -12,7 +12,14 @@ class UnsubscribeTokenTest {
   private static final byte[] KEY = new byte[32];
   private static final UnsubscribeToken TOKEN =
       new UnsubscribeToken(
-          20_000, new MessageId(1, 0), 7, true, "shop:7kq2m4xw9d", "news", "\u00fc@example.net");
+          20_000,
+          new MessageId(1, 0),
+          7,
+          true,
+          "shop:7kq2m4xw9d",
+          "news",
+          "\u00fc@example.net",
+          "example.com");
 
   @Test
   void a_token_has_all_its_fields_and_shows_none() {

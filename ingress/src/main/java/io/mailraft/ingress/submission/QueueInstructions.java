@@ -103,6 +103,7 @@ final class QueueInstructions {
       result.setPriority(Flows.stored(wanted));
     }
     list.ifPresent(name -> result.setUnsubscribeList(name).setOwnUnsubscribe(hasOwnUnsubscribe()));
+    result.setListFields(hasOwnUnsubscribe() || !headers.values("list-id").isEmpty());
     Set<String> kept = rules.keptFields(owner);
     if (!kept.isEmpty()) {
       new TreeMap<>(headers.values(kept))

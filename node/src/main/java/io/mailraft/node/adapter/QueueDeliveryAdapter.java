@@ -9,6 +9,7 @@ import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredIncidents;
+import io.mailraft.config.value.ListNames;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.DsnParameters;
@@ -146,9 +147,17 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
         System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(delivery.ageMillis()),
         deadlineNanos(delivery),
         "",
-        Optional.of(envelope.getUnsubscribeList())
-            .filter(name -> !name.isEmpty())
-            .map(name -> new MailingList(name, envelope.getOwnUnsubscribe())));
+        list(envelope));
+  }
+
+  private static Optional<MailingList> list(Envelope envelope) {
+    if (!envelope.getUnsubscribeList().isEmpty()) {
+      return Optional.of(
+          new MailingList(envelope.getUnsubscribeList(), envelope.getOwnUnsubscribe()));
+    }
+    return envelope.getListFields()
+        ? Optional.of(new MailingList(ListNames.ANY, true))
+        : Optional.empty();
   }
 
   private static OptionalLong deadlineNanos(ClaimedDelivery delivery) {

@@ -13,7 +13,8 @@ public final class UnsubscribeParsers {
   }
 
   public static String sealedToken() {
-    return new UnsubscribeToken(1, new MessageId(1, 0), 1, true, "shop", "news", "a@example.com")
+    return new UnsubscribeToken(
+            1, new MessageId(1, 0), 1, true, "shop", "news", "a@example.com", "example.org")
         .seal(KEY);
   }
 }

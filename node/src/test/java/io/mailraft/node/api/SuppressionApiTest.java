@@ -64,7 +64,7 @@ class SuppressionApiTest extends SendApiCase {
     awaitState(id, "suppressed");
     awaitState(id, "delivered");
     assertThat(message(id))
-        .contains("550 5.7.1 Not sent: stop@one.example", "\"type\":\"suppressed\"");
+        .contains("550 5.7.1 Not sent: stop@one.example", "\"state\":\"suppressed\"");
     assertThat(json("GET", LIST + "?address=stop@one.example", "")).contains("complaint");
     assertThat(json("GET", LIST + "/stop@one.example", "")).contains("complaint");
     assertThat(json("GET", LIST + "/go@one.example", "")).contains("NotFound");

@@ -22,10 +22,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.MessageDigest;
 import java.security.cert.CertificateFactory;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
@@ -48,6 +51,7 @@ class UnsubscribeTest {
   private static final Pattern ID = Pattern.compile("\"id\":\"(\\w+)\"");
   private static final Pattern EVENT = Pattern.compile("\"type\":\"unsubscribed\"");
   private static final Pattern OLD_ACCOUNT = Pattern.compile("\"account\":\"(reused:\\w+)\"");
+  private static final Pattern STYLE = Pattern.compile("(?s)<style>(.+)</style>");
   private static final String FORM = "application/x-www-form-urlencoded";
   private static final String ONE_CLICK = "List-Unsubscribe=One-Click";
 
@@ -184,7 +188,9 @@ class UnsubscribeTest {
     String id = send("shop", "News", "ada@example.net");
     String link = link(node.inbox().awaitWith(id));
     assertThat(request("GET", link, FORM, "").join().body())
-        .contains("<form method=\"post\">", "list news");
+        .contains(
+            "<form method=\"post\">",
+            "<b>ada@example.net</b> from the list <b>news</b> of <b>example.com</b>");
     assertThat(node.http().as("shop").get("/v1/suppressions/ada@example.net").statusCode())
         .isEqualTo(404);
 
@@ -217,6 +223,93 @@ class UnsubscribeTest {
     node.inbox().awaitWith(send("shop", "news", "ada@example.net"));
     assertThat(status("POST", link, ONE_CLICK)).isEqualTo(200);
     assertThat(EVENT.matcher(events(id)).results()).hasSize(2);
+  }
+
+  @Test
+  void the_page_escapes_the_address_and_allows_only_its_own_style() throws Exception {
+    HttpResponse<String> page =
+        request(
+                "GET",
+                link(node.inbox().awaitWith(send("shop", "news", "a&b@example.net"))),
+                FORM,
+                "")
+            .join();
+    assertThat(page.body()).contains("a&amp;b@example.net");
+    Matcher style = STYLE.matcher(page.body());
+    assertThat(style.find()).isTrue();
+    byte[] hash =
+        MessageDigest.getInstance("SHA-256")
+            .digest(style.group(1).getBytes(StandardCharsets.UTF_8));
+    assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
+        .contains("style-src 'sha256-" + Base64.getEncoder().encodeToString(hash) + "';");
+  }
+
+  /** Waits until a message and its notifications have ended, and returns its events. */
+  private String eventsAtEnd(String id) throws Exception {
+    Await.until(
+        TIMEOUT,
+        "the end of " + id,
+        () -> node.http().as("auditor").get("/v1/messages/" + id).body().contains("\"ended\""));
+    return events(id);
+  }
+
+  @Test
+  void suppressed_mail_is_no_bounce_and_an_unsubscription_causes_no_notification()
+      throws Exception {
+    node.setAccount(account("counted"));
+    unsubscribe("counted", "left@example.net");
+    assertThat(eventsAtEnd(send("counted", "news", "left@example.net")))
+        .contains("\"type\":\"suppressed\"", "reason: unsubscribed")
+        .doesNotContain("bounced", "notified", "remove", "DELETE");
+    assertThat(
+            node.http()
+                .as("counted")
+                .post("/v1/suppressions", "{'address': 'typo@example.net'}")
+                .statusCode())
+        .isEqualTo(200);
+    assertThat(eventsAtEnd(send("counted", "", "typo@example.net")))
+        .contains("\"type\":\"suppressed\"", "\"type\":\"notified\"");
+
+    Await.until(
+        TIMEOUT,
+        "the counts",
+        () -> node.http().as("counted").get("/v1/statistics").body().contains("\"suppressed\":2"));
+    assertThat(node.http().as("counted").get("/v1/statistics").body())
+        .contains("\"delivered\":1,", "\"bounced\":0,");
+    assertThat(
+            ID.matcher(node.http().as("counted").get("/v1/messages?state=suppressed").body())
+                .results())
+        .hasSize(2);
+  }
+
+  private String sendWith(String header, String to) throws Exception {
+    return SmtpSender.id(
+        node.smtp().as("shop").send("news@example.com", to, "From: news@example.com\r\n" + header));
+  }
+
+  @Test
+  void a_complaint_about_a_list_stops_the_lists_of_the_account_and_no_other_mail()
+      throws Exception {
+    String to = "angry@example.net";
+    String id = sendWith("List-Id: <weekly.example.com>", to);
+    node.inbox().awaitWith(id);
+    assertThat(
+            node.http()
+                .as("shop")
+                .post("/v1/messages/" + id + "/complaint", "{'recipient': '" + to + "'}")
+                .statusCode())
+        .isEqualTo(200);
+
+    assertThat(eventsAtEnd(send("shop", "offers", to)))
+        .contains("\"type\":\"suppressed\"", "for all lists")
+        .doesNotContain("notified");
+    awaitSuppressed(sendWith("List-Id: <daily.example.com>", to));
+    awaitSuppressed(sendWith("List-Unsubscribe: <https://example.com/own>", to));
+    node.inbox().awaitWith(send("shop", "", to));
+    node.inbox().awaitWith(send("other", "offers", to));
+    assertThat(node.http().as("shop").delete("/v1/suppressions/" + to + "?list=*").statusCode())
+        .isEqualTo(200);
+    node.inbox().awaitWith(send("shop", "offers", to));
   }
 
   @Test

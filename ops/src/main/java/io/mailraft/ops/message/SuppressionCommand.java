@@ -74,7 +74,8 @@ public final class SuppressionCommand extends AdminCommand {
     @Option(
         names = "--list",
         paramLabel = "NAME",
-        description = "List of the account whose mail is not sent there (default: any mail).")
+        description =
+            "List of the account whose mail is not sent there; * for all its lists (default: any mail).")
     private String list = "";
 
     @Option(

@@ -1,9 +1,11 @@
 package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.DomainName;
+import io.mailraft.config.value.ListNames;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
@@ -28,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Adds unknown recipients and complaints to the suppression list, if the cluster document says so.
- * Always adds unsubscriptions. On the leader of the control group, also removes entries that have
- * ended.
+ * Always adds unsubscriptions, and complaints about lists. On the leader of the control group, also
+ * removes entries that have ended.
  *
  * <p>Entries for bounces are written in the background after the outcome. If this node fails in
  * between, the entry is missing, and the next bounce of the address adds it.
@@ -123,19 +125,41 @@ public final class AutomaticSuppression implements OutcomeSink {
         .get()
         .unknownRecipients()
         .map(
-            time -> entry(recipient, account, ReplyCategory.RECIPIENT_UNKNOWN.id(), message, time));
+            time ->
+                entry(
+                    recipient,
+                    account,
+                    ReplyCategory.RECIPIENT_UNKNOWN.id(),
+                    message,
+                    Optional.of(time)));
   }
 
-  /** Adds a recipient who has complained, if the cluster document says so. */
-  public void addComplaint(String recipient, String account, String message) throws QueueException {
-    add(
-        settings
-            .get()
-            .complaints()
-            .map(time -> entry(recipient, account, SuppressionEntry.COMPLAINT, message, time))
-            .stream()
-            .toList(),
-        Author.RECIPIENT);
+  /**
+   * Adds a recipient who has complained. A complaint about mail of a list always stops the lists of
+   * the account. Whether a complaint stops its other mail depends on the cluster document.
+   *
+   * @param envelope envelope of the message that the complaint is about
+   * @param message id of this message
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void addComplaint(String recipient, Envelope envelope, String message)
+      throws QueueException {
+    SuppressionSettings current = settings.get();
+    boolean onlyLists =
+        (envelope.getListFields() || !envelope.getUnsubscribeList().isEmpty())
+            && !current.listComplaintsStopAllMail();
+    if (onlyLists || current.complaints().isPresent()) {
+      Suppression entry =
+          entry(
+              recipient,
+              SuppressionAccounts.of(envelope),
+              SuppressionEntry.COMPLAINT,
+              message,
+              current.complaints());
+      add(
+          List.of(entry.toBuilder().setList(onlyLists ? ListNames.ANY : "").build()),
+          Author.RECIPIENT);
+    }
   }
 
   /** Receiver of the event about a new unsubscription. */
@@ -180,7 +204,7 @@ public final class AutomaticSuppression implements OutcomeSink {
   }
 
   private Suppression entry(
-      String recipient, String account, String reason, String message, Duration time) {
+      String recipient, String account, String reason, String message, Optional<Duration> time) {
     long now = clock.millis();
     return Suppression.newBuilder()
         .setAddress(recipient)
@@ -188,7 +212,7 @@ public final class AutomaticSuppression implements OutcomeSink {
         .setReason(reason)
         .setSource("message " + message)
         .setSinceMillis(now)
-        .setUntilMillis(now + time.toMillis())
+        .setUntilMillis(time.map(length -> now + length.toMillis()).orElse(0L))
         .build();
   }
 

@@ -2,6 +2,7 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.value.ListNames;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
@@ -11,8 +12,8 @@ import java.time.temporal.ChronoUnit;
  * @param address canonical address or domain
  * @param account id of the account whose mail is not sent there; empty if the entry applies to all
  *     mail, or with a list to mail without an account
- * @param list list whose mail is not sent there; empty if the entry applies to any mail of the
- *     account
+ * @param list list whose mail is not sent there; {@code *} for all lists; empty if the entry
+ *     applies to any mail of the account
  * @param stored reason, source, start and end
  */
 public record SuppressionEntry(
@@ -64,7 +65,7 @@ public record SuppressionEntry(
     text.append(" is on the suppression list since ")
         .append(Instant.ofEpochMilli(stored.getSinceMillis()).truncatedTo(ChronoUnit.SECONDS));
     if (!list.isEmpty()) {
-      text.append(", for the list ").append(list);
+      text.append(list.equals(ListNames.ANY) ? ", for all lists" : ", for the list " + list);
     }
     if (!stored.getReason().isEmpty()) {
       text.append(", reason: ").append(stored.getReason());

@@ -170,7 +170,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * entries.
    *
    * @param account account of the message; empty if none
-   * @param list list of the message; empty if none
+   * @param list list of the message; {@link ListNames#ANY} if it has no name; empty for other mail
    * @param recipient valid address
    * @param domain canonical domain of the recipient
    */
@@ -186,7 +186,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
         .reduce((first, next) -> next.isOptOut() && !first.isOptOut() ? next : first);
   }
 
-  /** Returns the keys of the entries that would forbid a delivery, the widest scope first. */
+  /** Returns the keys of the entries that would forbid a delivery, those for all mail first. */
   private static List<String> keysFor(
       String account, String list, String recipient, String domain) {
     String address = SuppressedAddress.of(recipient, domain);
@@ -199,6 +199,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
     if (!list.isEmpty()) {
       keys.add(key(account, address, list));
       keys.add(key(account, domain, list));
+    }
+    if (!list.isEmpty() && !list.equals(ListNames.ANY)) {
+      keys.add(key(account, address, ListNames.ANY));
+      keys.add(key(account, domain, ListNames.ANY));
     }
     return keys;
   }
@@ -330,6 +334,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
                     .setSinceMillis(
                         entry.getSinceMillis() == 0 ? clock.millis() : entry.getSinceMillis())
                     .setUntilMillis(entry.getUntilMillis())
+                    .setReported(author == Author.RECIPIENT)
                     .setEventPending(
                         author == Author.RECIPIENT
                             && entry.getReason().equals(SuppressionEntry.UNSUBSCRIBED))
@@ -439,7 +444,9 @@ public final class SuppressionList implements KeyValueTable.Listener {
         || entry.getSource().length() > TEXT_CHARS_MAX) {
       return Optional.of("has a reason or source of more than " + TEXT_CHARS_MAX + " characters");
     }
-    if (!entry.getList().isEmpty() && ListNames.find(entry.getList()).isEmpty()) {
+    if (!entry.getList().isEmpty()
+        && !entry.getList().equals(ListNames.ANY)
+        && ListNames.find(entry.getList()).isEmpty()) {
       return Optional.of("has a list whose name does not have " + ListNames.FORM);
     }
     return key(entry, address).getBytes(StandardCharsets.UTF_8).length > KeyValueStore.KEY_MAX
@@ -526,8 +533,11 @@ public final class SuppressionList implements KeyValueTable.Listener {
     long until = present.stored().getUntilMillis();
     boolean endsLater =
         until == 0 || (next.getUntilMillis() != 0 && until >= next.getUntilMillis());
+    // A client can write any source, also that of a complaint which it expects.
     boolean repeated =
-        next.getUntilMillis() != 0 && present.stored().getSource().equals(next.getSource());
+        present.stored().getReported()
+            && next.getUntilMillis() != 0
+            && present.stored().getSource().equals(next.getSource());
     if (present.isByRecipient(nowMillis) && (endsLater || repeated)) {
       return Optional.empty();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
@@ -188,10 +189,13 @@ class SuppressionListTest {
     assertThat(filter.filter(List.of(claim("stop@filter.example"), allowed)))
         .containsExactly(allowed);
     assertThat(outcomes).hasSize(1);
-    assertThat(outcomes.getFirst()).isInstanceOf(Outcome.Bounced.class);
+    assertThat(outcomes.getFirst())
+        .isInstanceOfSatisfying(
+            Outcome.Suppressed.class, outcome -> assertThat(outcome.optedOut()).isTrue());
     assertThat(outcomes.getFirst().reply())
         .startsWith("550 5.7.1 ")
-        .contains("complaint", "mailraft suppression remove stop@filter.example");
+        .contains("complaint")
+        .doesNotContain("remove");
 
     queue.entries().onChange(SuppressionList.NAMESPACE, filter);
     add(entry("filter.example"));
@@ -223,14 +227,15 @@ class SuppressionListTest {
       automatic.start(tasks);
       automatic.report(bounce("off@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
       settings.set(
-          new SuppressionSettings(Optional.of(Duration.ofDays(90)), Optional.empty(), 100, 100));
+          new SuppressionSettings(
+              Optional.of(Duration.ofDays(90)), Optional.empty(), false, 100, 100));
       automatic.report(bounce("full@auto.example", ReplyCategory.MAILBOX_FULL, "mx"));
       automatic.report(bounce("local@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, ""));
       automatic.report(bounce("gone@auto.example", ReplyCategory.RECIPIENT_UNKNOWN, "mx"));
       Await.until(
           Duration.ofSeconds(10), "the entry", () -> find("", "gone@auto.example").isPresent());
       assertThat(outcomes).hasSize(4);
-      automatic.addComplaint("a@auto.example", "", "1");
+      automatic.addComplaint("a@auto.example", Envelope.getDefaultInstance(), "1");
       assertThat(find("", "a@auto.example")).isEmpty();
       assertThat(find("", "off@auto.example")).isEmpty();
       assertThat(find("", "full@auto.example")).isEmpty();
@@ -251,7 +256,7 @@ class SuppressionListTest {
   /** Returns the list as another node with a limit of three entries for each account has it. */
   private SuppressionList limited() {
     SuppressionSettings limits =
-        new SuppressionSettings(Optional.of(Duration.ofDays(1)), Optional.empty(), 3, 1_000);
+        new SuppressionSettings(Optional.of(Duration.ofDays(1)), Optional.empty(), false, 3, 1_000);
     return new SuppressionList(queue.entries(), () -> limits, InstantSource.system());
   }
 
@@ -318,7 +323,8 @@ class SuppressionListTest {
 
   private AutomaticSuppression automatic(SuppressionList target) {
     SuppressionSettings settings =
-        new SuppressionSettings(Optional.empty(), Optional.of(Duration.ofDays(90)), 3, 1_000);
+        new SuppressionSettings(
+            Optional.empty(), Optional.of(Duration.ofDays(90)), false, 3, 1_000);
     return new AutomaticSuppression(
         target, _ -> {}, () -> settings, queue.entries(), InstantSource.system());
   }
@@ -363,13 +369,67 @@ class SuppressionListTest {
   void an_earlier_entry_of_the_account_does_not_make_a_complaint_removable() throws Exception {
     List<Suppression> own = of("kept", "a");
     add(own.getFirst());
-    automatic(list).addComplaint("a@limit.example", "kept", "1");
+    automatic(list).addComplaint("a@limit.example", from("kept").build(), "1");
     assertThat(list.remove(own, Author.RESTRICTED_CLIENT).problems())
         .containsValue(SuppressionList.PROTECTED);
     assertThat(list.find(own.getFirst()).orElseThrow().stored().getUntilMillis())
         .as("still without an end")
         .isZero();
     assertThat(list.remove(own, Author.CLIENT).count()).isOne();
+  }
+
+  private static Envelope.Builder from(String account) {
+    return Envelope.newBuilder().setUser(account);
+  }
+
+  @Test
+  void a_source_that_a_client_wrote_does_not_make_a_complaint_a_repetition() throws Exception {
+    long soon = System.currentTimeMillis() + Duration.ofHours(1).toMillis();
+    Suppression forged =
+        entry("ada@forged.example").toBuilder()
+            .setAccount("forger")
+            .setReason("complaint")
+            .setSource("message 1")
+            .setUntilMillis(soon)
+            .build();
+    assertThat(list.add(List.of(forged), Author.RESTRICTED_CLIENT).count()).isOne();
+    automatic(list).addComplaint(forged.getAddress(), from("forger").build(), "1");
+    SuppressionEntry stored = list.find(forged).orElseThrow();
+    assertThat(stored.stored().getUntilMillis())
+        .isGreaterThan(soon + Duration.ofDays(89).toMillis());
+
+    automatic(list).addComplaint(forged.getAddress(), from("forger").build(), "1");
+    assertThat(list.find(forged)).as("after a real repetition").contains(stored);
+  }
+
+  @Test
+  void a_complaint_about_a_list_stops_all_mail_only_if_configured() throws Exception {
+    Envelope news = from("strict").setUnsubscribeList("news").build();
+    automatic(list).addComplaint("ada@lists.example", news, "1");
+    assertThat(find("strict", "ada@lists.example")).isEmpty();
+    assertThat(
+            list.find("strict", "offers", "ada@lists.example", "lists.example")
+                .orElseThrow()
+                .stored()
+                .getUntilMillis())
+        .isPositive();
+
+    SuppressionSettings strict =
+        new SuppressionSettings(Optional.empty(), Optional.of(Duration.ofDays(90)), true, 3, 1_000);
+    new AutomaticSuppression(list, _ -> {}, () -> strict, queue.entries(), InstantSource.system())
+        .addComplaint("bob@lists.example", news, "1");
+    assertThat(find("strict", "bob@lists.example")).isPresent();
+  }
+
+  @Test
+  void the_wish_of_the_recipient_comes_before_other_entries() throws Exception {
+    add(entry("ada@wish.example"));
+    automatic(list).addUnsubscription("ada@wish.example", "wish", "news", "1", _ -> {});
+    assertThat(
+            list.find("wish", "news", "ada@wish.example", "wish.example").orElseThrow().isOptOut())
+        .isTrue();
+    assertThat(list.find("wish", "", "ada@wish.example", "wish.example").orElseThrow().isOptOut())
+        .isFalse();
   }
 
   @Test

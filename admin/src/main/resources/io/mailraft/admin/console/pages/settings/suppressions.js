@@ -48,7 +48,7 @@ export function Suppressions({ route }) {
               <tr key=${entry.address + " " + entry.account + " " + entry.list}>
                 <th><${Text} value=${entry.address} /></th>
                 <td>${entry.account ? html`<${Text} value=${entry.account} />` : entry.list ? "no account" : "all accounts"}</td>
-                <td>${entry.list ? html`<${Text} value=${entry.list} />` : "any"}</td>
+                <td>${entry.list === "*" ? "all lists" : entry.list ? html`<${Text} value=${entry.list} />` : "any mail"}</td>
                 <td><${Text} value=${entry.reason} /></td>
                 <td><${Text} value=${entry.source} /></td>
                 <td><${Time} at=${entry.sinceMillis} /></td>
@@ -72,7 +72,7 @@ function AddButton({ onDone }) {
       <p>No mail is sent to the address. A domain stands for all of its addresses.</p>
       <${Field} label="Address or domain" ...${field("address")} required autofocus />
       <${Field} label="Account" hint="Empty: mail of all accounts" ...${field("account")} />
-      <${Field} label="List" hint="Empty: any mail of the account" ...${field("list")} maxlength="64" />
+      <${Field} label="List" hint="Empty: any mail of the account; *: all its lists" ...${field("list")} maxlength="64" />
       <${Field} label="Reason" ...${field("reason")} maxlength="200" />
     <//>
   `;
@@ -89,5 +89,6 @@ const RemoveButton = ({ entry, onDone }) => html`
     onDone=${onDone}
   >
     <p>New mail is sent to <${Text} value=${entry.address} /> again.</p>
+    ${["unsubscribed", "complaint"].includes(entry.reason) && html`<p><b>The recipient has refused this mail.</b> Keep the entry unless the recipient has asked for the mail again.</p>`}
   <//>
 `;
