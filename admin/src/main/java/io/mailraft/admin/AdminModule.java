@@ -199,6 +199,7 @@ public final class AdminModule {
             new SuppressionService(policy.suppressionList(), policy.suppressionAccounts()),
             traffic,
             new StatisticsService(queue),
+            new WarmUpService(queue.warmUps()),
             new WebhookService(webhooks, queue, context.clock()),
             new AccountService(
                 policy.access().accounts(),

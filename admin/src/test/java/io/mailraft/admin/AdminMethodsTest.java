@@ -37,6 +37,7 @@ final class AdminMethodsTest {
           StatisticsService.class,
           SuppressionService.class,
           TrafficService.class,
+          WarmUpService.class,
           WebhookService.class);
 
   /** Methods that look like changes, but need no entry in the audit log. */

@@ -3,6 +3,7 @@ package io.mailraft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.harness.InTier;
@@ -73,16 +74,14 @@ final class PoolAndThrottleRefusalTest {
         "pool: [{address: 192.0.2.1, name: a.example, proxy: {haproxy: 'p:1', auth: {user: ann, secret: s}}}]|pool[0].proxy.auth: is only for socks5, because the PROXY protocol has no login",
         "pool: [{node: n1, proxy: {socks5: 'p:1'}}]|pool[0].proxy: is not for a node; give the address from which the proxy connects",
         "pool: [{address: 192.0.2.1, proxy: {socks5: 'p:1'}}]|pool[0].name: missing; all nodes send through the proxy, so give the name in the reverse DNS of its address",
-        "pool: [{address: 192.0.2.1, warmup: 5}]|pool[0].warmup: expected keys and values, found"
-            + " '5'",
+        "pool: [{address: 192.0.2.1, warmup: 5}]|pool[0].warmup: '5' is neither auto nor keys like"
+            + " { perDay: [50, 100] }",
         "pool: [{address: 192.0.2.1, warmup: {start: 2026-02-30, perDay:"
             + " [1]}}]|pool[0].warmup.start: '2026-02-30' is not a date, like 2026-01-31",
         "pool: [{address: 192.0.2.1, warmup: {start: 1.1.2026, perDay: [1]}}]|pool[0].warmup.start:"
             + " '1.1.2026' is not a date, like 2026-01-31",
-        "pool: [{address: 192.0.2.1, warmup: {perDay: [1]}}]|pool[0].warmup.start: missing; a"
-            + " warm-up is { start: 2026-01-01, perDay: [50, 100, 500, 2000] }",
-        "pool: [{address: 192.0.2.1, warmup: {start: 2026-01-01}}]|pool[0].warmup.perDay: missing;"
-            + " a warm-up is { start: 2026-01-01, perDay: [50, 100, 500, 2000] }",
+        "pool: [{address: 192.0.2.1, warmup: {perDay: [1], target: 5}}]|pool[0].warmup.target: is"
+            + " only for an automatic warm-up; remove target or perDay",
         "pool: [{address: 192.0.2.1, warmup: {start: 2026-01-01, perDay:"
             + " []}}]|pool[0].warmup.perDay: is empty; give the sends of each day, like [50, 100,"
             + " 500]",
@@ -103,6 +102,27 @@ final class PoolAndThrottleRefusalTest {
       })
   void a_zone_that_cannot_be_used_is_refused(String key, String message) {
     assertRefused("zones:\n  eu:\n    " + key + "\n", "f:3: zones.eu." + message);
+  }
+
+  @Test
+  void an_automatic_warm_up_has_steps_up_to_its_target_at_each_large_receiver()
+      throws ConfigException {
+    ClusterDocumentSettings settings =
+        ClusterDocumentYaml.parse(
+            """
+            zones:
+              eu:
+                pool: [{ node: n1, warmup: auto }, { node: n2, warmup: { target: 300 } }]
+                receivers: { "mx:*.example.net": { connections: 5 } }
+              us: {}
+            """,
+            "f");
+    assertThat(settings.warmUp("n1").orElseThrow().steps())
+        .containsExactly(50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000);
+    assertThat(settings.warmUp("n2").orElseThrow().steps()).containsExactly(50, 100, 200, 300);
+    assertThat(settings.warmUpReceiver("eu", "*.mx.example.net:2525")).isEqualTo("*.example.net");
+    assertThat(settings.warmUpReceiver("us", "mx.example.net")).isEqualTo("other");
+    assertThat(settings.warmUpReceiver("us", "mx01.mail.icloud.com")).isEqualTo("*.icloud.com");
   }
 
   @Test

@@ -64,7 +64,7 @@ public interface SendPermits {
   /**
    * Returns whether a warm-up has no sends left for the day, as far as this node knows.
    *
-   * @param warmUpCounter name from {@link io.mailraft.config.receiver.Throttle#warmUpCounter}
+   * @param warmUpCounter name from {@link io.mailraft.config.zone.WarmUpKey#counter}
    */
   boolean spent(String warmUpCounter);
 

@@ -17,6 +17,7 @@ import io.mailraft.ops.cluster.NodeCommand;
 import io.mailraft.ops.cluster.ShardsCommand;
 import io.mailraft.ops.cluster.StatusCommand;
 import io.mailraft.ops.cluster.VerifyStateCommand;
+import io.mailraft.ops.cluster.WarmUpCommand;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
@@ -72,6 +73,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       SuspendCommand.class,
       ResumeCommand.class,
       ActionCommand.class,
+      WarmUpCommand.class,
       QuotaCommand.class,
       SuppressionCommand.class,
       AccountCommand.class,

@@ -15,6 +15,7 @@ import io.mailraft.queue.replica.ChangeBarrier;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.ReplicaFreshness;
 import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.queue.statistics.WarmUps;
 import java.time.InstantSource;
 import java.util.Optional;
 
@@ -51,6 +52,9 @@ public interface ClusterControl {
 
   /** Returns the automatic actions for accounts. */
   SenderActions senderActions();
+
+  /** Returns the warm-ups of sources. */
+  WarmUps warmUps();
 
   /** Returns the barrier that a change passes before it is confirmed to a client. */
   ChangeBarrier changes();

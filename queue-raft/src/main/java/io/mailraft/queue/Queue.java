@@ -82,6 +82,7 @@ import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.statistics.SenderActions;
 import io.mailraft.queue.statistics.StatisticsCollector;
+import io.mailraft.queue.statistics.WarmUps;
 import io.mailraft.queue.submit.IdHighWaterMark;
 import io.mailraft.queue.submit.MessageIdGenerator;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -154,6 +155,7 @@ public final class Queue
   private final AutomaticActions actions;
   private final QueueScans scans;
   private final SelectionOperations selectionOperations;
+  private final WarmUps warmUps;
   private final StatisticsCollector statistics;
   private final SenderActions senderActions;
   private final Drains drains;
@@ -235,6 +237,7 @@ public final class Queue
                     .shardClient(shard)
                     .decideRemotely(record, settings.queue().submitTimeout()),
             clock);
+    this.warmUps = new WarmUps(entries, control::warmUps, assignments::current, clock);
     this.statistics = newStatisticsCollector();
     this.senderActions =
         new SenderActions(
@@ -267,7 +270,10 @@ public final class Queue
             health().reports(),
             lease::held,
             counter ->
-                assignment().flatMap(now -> NodeReplicas.spacing(now, counter, clusterClock())));
+                assignment()
+                    .flatMap(
+                        now ->
+                            NodeReplicas.spacing(now, control.warmUps(), counter, clusterClock())));
     this.quotaClient =
         new QuotaClient(
             replicas.controlClient(),
@@ -297,6 +303,7 @@ public final class Queue
         entries,
         replicas.shardGroups(),
         (shard, record) -> replicas.shardClient(shard).decide(record, CLUSTER_EVENT_TIMEOUT),
+        warmUps,
         clock);
   }
 
@@ -568,6 +575,11 @@ public final class Queue
   @Override
   public SenderActions senderActions() {
     return senderActions;
+  }
+
+  @Override
+  public WarmUps warmUps() {
+    return warmUps;
   }
 
   @Override

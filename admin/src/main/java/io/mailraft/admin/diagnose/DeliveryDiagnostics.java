@@ -1,6 +1,7 @@
 package io.mailraft.admin.diagnose;
 
 import io.mailraft.admin.document.RuleVersions;
+import io.mailraft.api.admin.WarmUpStatus;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.link.Reason;
@@ -8,6 +9,7 @@ import io.mailraft.config.document.ReceiverProfiles;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.zone.WarmUp;
+import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.status.ClaimProgress;
@@ -23,8 +25,6 @@ import io.mailraft.runtime.flow.Sender;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -301,13 +301,12 @@ public final class DeliveryDiagnostics {
       return "limited to " + reduced.get() + " by an automatic action";
     }
     String entry = Throttle.entryOf(counter);
-    if (entry.startsWith(Throttle.WARM_UP)) {
+    Optional<WarmUpKey> warming = WarmUpKey.ofCounter(counter);
+    if (warming.isPresent()) {
       long used = queue.control().slots().next(dated(counter)).orElse(0);
       return "limited by the warm-up of "
-          + entry.substring(Throttle.WARM_UP.length())
-          + budget(counter)
-              .map(sends -> ": %d of today's %d sends are used or planned".formatted(used, sends))
-              .orElse("");
+          + warming.get().source()
+          + queue.warmUps().status(warming.get()).map(status -> warmUp(status, used)).orElse("");
     }
     if (entry.startsWith(Throttle.DAILY)) {
       return "limited by the dailyLimit of zone %s: %d sends are used or planned; the count starts again at 00:00 UTC"
@@ -347,19 +346,19 @@ public final class DeliveryDiagnostics {
         + " of receivers";
   }
 
-  private Optional<Integer> budget(String counter) {
-    LocalDate today = LocalDate.ofInstant(clock.instant(), ZoneOffset.UTC);
-    return queue
-        .assignment()
-        .flatMap(
-            assignment ->
-                assignment.settings().zones().values().stream()
-                    .flatMap(zone -> zone.pool().sources().stream())
-                    .filter(source -> Throttle.warmUpCounter(source.id()).equals(counter))
-                    .flatMap(source -> source.warmUp().stream())
-                    .findFirst())
-        .map((WarmUp warmUp) -> warmUp.limit(today))
-        .flatMap(limit -> limit.isPresent() ? Optional.of(limit.getAsInt()) : Optional.empty());
+  private static String warmUp(WarmUpStatus status, long used) {
+    if (status.getState().equals("complete")) {
+      return ", which is complete";
+    }
+    return ": %d of today's %d sends are used or planned for %s; step %d of %d (%s); expected end: %s"
+        .formatted(
+            used,
+            status.getLimit(),
+            status.getReceiver().equals(WarmUp.OTHER) ? "small receivers" : status.getReceiver(),
+            status.getStep(),
+            status.getSteps(),
+            status.getReason(),
+            status.getExpectedEnd().isEmpty() ? "unknown" : status.getExpectedEnd());
   }
 
   private static String seconds(long nanos) {

@@ -92,6 +92,9 @@ public final class NodeMetrics {
             q -> q.actions().active().size() + q.senderActions().active().size())
         .description("automatic actions for refusals and outages")
         .register(registry);
+    Gauge.builder("mailraft.warmups.lowered", queue, NodeMetrics::loweredWarmUps)
+        .description("steps of warm-ups that the last daily decision has lowered")
+        .register(registry);
     Gauge.builder("mailraft.zones.suspended", queue, q -> q.cluster().targets().zones().size())
         .description("zones that an operator has suspended")
         .register(registry);
@@ -238,5 +241,11 @@ public final class NodeMetrics {
         refusedMessages.count(code, enhanced);
       }
     };
+  }
+
+  private static double loweredWarmUps(QueueAdministration queue) {
+    return queue.warmUps().list().stream()
+        .filter(warmUp -> warmUp.getDecision().equals("lowered"))
+        .count();
   }
 }

@@ -121,6 +121,7 @@ const TONES = {
   missing: "warn",
   differs: "warn",
   done: "good",
+  complete: "good",
   leader: "good",
   follower: "good",
   "no leader": "warn",

@@ -25,16 +25,20 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ReceiverResolver;
 import io.mailraft.config.zone.SourceProxy;
+import io.mailraft.config.zone.WarmUp;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneIdentity;
 import io.mailraft.config.zone.ZoneSecurity;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -238,6 +242,47 @@ public record ClusterDocumentSettings(
   public ReceiverResolver receivers(
       ZoneConfig zone, ReceiverTable profiles, ReceiverActions actions) {
     return new ReceiverResolver(zone, receivers, profiles, actions.within(zones.keySet()));
+  }
+
+  /** Returns the warm-ups by the id of their source. */
+  public Map<String, WarmUp> warmUps() {
+    Map<String, WarmUp> warmUps = new HashMap<>();
+    for (ZoneConfig zone : zones.values()) {
+      for (PoolSource source : zone.pool().sources()) {
+        source.warmUp().ifPresent(warmUp -> warmUps.put(source.id(), warmUp));
+      }
+    }
+    return warmUps;
+  }
+
+  /** Returns the warm-up of the source with an id, which is the same in all pools. */
+  public Optional<WarmUp> warmUp(String source) {
+    return zones.values().stream()
+        .flatMap(zone -> zone.pool().sources().stream())
+        .filter(one -> one.id().equals(source))
+        .findFirst()
+        .flatMap(PoolSource::warmUp);
+  }
+
+  /**
+   * Returns the result of {@link ReceiverResolver#warmUpReceiver(String)} in a zone. If the zone is
+   * unknown, the entries of all zones apply.
+   */
+  public String warmUpReceiver(String zone, String site) {
+    ZoneConfig known = zones.get(zone);
+    return ReceiverResolver.warmUpReceiver(
+        known == null ? receiverTables().toList() : List.of(known.receivers(), receivers), site);
+  }
+
+  /** Returns all results that {@link #warmUpReceiver} can have, in alphabetical order. */
+  public Set<String> warmUpReceivers() {
+    Set<String> names = new TreeSet<>(WarmUp.LARGE_RECEIVERS);
+    names.add(WarmUp.OTHER);
+    receiverTables()
+        .flatMap(table -> table.entries().keySet().stream())
+        .filter(pattern -> pattern.startsWith(Throttle.MX))
+        .forEach(pattern -> names.add(pattern.substring(Throttle.MX.length())));
+    return names;
   }
 
   /** Returns the rule for the case that no node serves a zone; empty if its mail then waits. */

@@ -122,16 +122,6 @@ public record Throttle(
   /** Prefix of the names of warm-up counters. */
   public static final String WARM_UP = "warmup:";
 
-  /**
-   * Returns the name of a source's warm-up counter, without the day that is appended: {@code
-   * day=20454}.
-   *
-   * @param source id of the source
-   */
-  public static String warmUpCounter(String source) {
-    return WARM_UP + source;
-  }
-
   /** Prefix of the counter of a zone's {@code dailyLimit}, before the name of the zone. */
   public static final String DAILY = "daily:";
 

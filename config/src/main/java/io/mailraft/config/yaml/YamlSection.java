@@ -148,6 +148,11 @@ public final class YamlSection {
     return values.containsKey(key) || problems.listsKeys();
   }
 
+  /** Returns whether a key has a single value, instead of a mapping, a list or nothing. */
+  public boolean isScalar(String key) {
+    return values.get(key) instanceof ScalarNode node && !isEmpty(node);
+  }
+
   /** Returns whether the file has a mapping here, or nothing. */
   public boolean isMappingOrAbsent() {
     return mappingOrAbsent;

@@ -208,15 +208,12 @@ final class PoolReader {
   }
 
   private static Optional<WarmUp> warmUp(YamlSection source) {
+    if (source.isScalar("warmup")) {
+      return source.value("warmup", PoolReader::automatic);
+    }
     YamlSection section = source.section("warmup");
     if (!source.has("warmup")) {
       return Optional.empty();
-    }
-    for (String key : List.of("start", "perDay")) {
-      if (section.isMappingOrAbsent() && !section.has(key)) {
-        section.refuse(
-            key, "missing; a warm-up is { start: 2026-01-01, perDay: [50, 100, 500, 2000] }");
-      }
     }
     Optional<LocalDate> start = section.value("start", PoolReader::date);
     AtomicInteger before = new AtomicInteger();
@@ -225,9 +222,23 @@ final class PoolReader {
     if (perDay.isEmpty() && section.has("perDay") && section.isValid("perDay")) {
       section.refuse("perDay", "is empty; give the sends of each day, like [50, 100, 500]");
     }
+    int target = section.integer("target", WarmUp.TARGET, 1, PER_DAY_MAX);
+    if (section.has("target") && section.has("perDay")) {
+      section.refuse("target", "is only for an automatic warm-up; remove target or perDay");
+    }
     Optional<String> overflow = section.value("overflow", text -> text);
     section.end();
-    return start.map(day -> new WarmUp(day, perDay, overflow));
+    boolean automatic = perDay.isEmpty();
+    return Optional.of(
+        new WarmUp(start, automatic ? WarmUp.stepsUpTo(target) : perDay, automatic, overflow));
+  }
+
+  private static WarmUp automatic(String text) {
+    if (!text.equals("auto")) {
+      throw new IllegalArgumentException(
+          ConfigProblems.quoted(text) + " is neither auto nor keys like { perDay: [50, 100] }");
+    }
+    return new WarmUp(Optional.empty(), WarmUp.stepsUpTo(WarmUp.TARGET), true, Optional.empty());
   }
 
   private static LocalDate date(String text) {

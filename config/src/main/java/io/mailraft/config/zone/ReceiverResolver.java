@@ -361,6 +361,28 @@ public final class ReceiverResolver {
     return name(hosts, pattern -> pattern);
   }
 
+  /**
+   * Returns the receiver at which a warm-up counts the mail to a site: the host of the most
+   * specific {@code mx:} entry, or else one of {@link WarmUp#LARGE_RECEIVERS}, or else {@link
+   * WarmUp#OTHER}.
+   *
+   * @param site a host, or a result of {@link #receiverName} or {@link #siteName}
+   */
+  public String warmUpReceiver(String site) {
+    return warmUpReceiver(tables, site);
+  }
+
+  /** Like {@link #warmUpReceiver(String)}, with the entries of some tables. */
+  public static String warmUpReceiver(List<ReceiverTable> tables, String site) {
+    String host = SitePattern.withoutPort(site);
+    return Stream.concat(
+            ReceiverTable.matching(tables, List.of(host), true).stream()
+                .map(rules -> rules.pattern().substring(Throttle.MX.length())),
+            WarmUp.LARGE_RECEIVERS.stream().filter(large -> SitePattern.matches(large, host)))
+        .findFirst()
+        .orElse(WarmUp.OTHER);
+  }
+
   private String name(List<String> hosts, UnaryOperator<String> ofPattern) {
     String name =
         Stream.of(tables, List.of(profiles))

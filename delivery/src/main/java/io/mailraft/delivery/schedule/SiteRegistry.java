@@ -258,7 +258,8 @@ final class SiteRegistry {
   /** Sets the limits for which further connections from a source wait. */
   private void expect(SiteSource siteSource, List<Throttle> binding) {
     Site site = siteSource.site();
-    siteSource.siteLimits = SiteLimits.of(plan, binding, site.name(), siteSource.source().text());
+    siteSource.siteLimits =
+        SiteLimits.of(plan, binding, site.route(), site.name(), siteSource.source().text());
     siteSource.permitEntry = permitEntry(site, siteSource.siteLimits);
   }
 
@@ -279,7 +280,12 @@ final class SiteRegistry {
             .filter(throttle -> !charge.delayed || !throttle.isOfHosts())
             .toList();
     return Stream.concat(
-            SiteLimits.of(plan, binding, siteSource.site().name(), siteSource.source().text())
+            SiteLimits.of(
+                plan,
+                binding,
+                siteSource.site().route(),
+                siteSource.site().name(),
+                siteSource.source().text())
                 .caps()
                 .stream(),
             addressCap(siteSource, charge).stream())
@@ -407,7 +413,9 @@ final class SiteRegistry {
       pooled.planNumber = planNumber;
       pooled.permitEntry =
           permitEntry(
-              site, SiteLimits.of(plan, binding(site, pooled.charge().host), site.name(), source));
+              site,
+              SiteLimits.of(
+                  plan, binding(site, pooled.charge().host), site.route(), site.name(), source));
     }
     return pooled.permitEntry;
   }

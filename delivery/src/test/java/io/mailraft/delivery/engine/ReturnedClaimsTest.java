@@ -17,7 +17,6 @@ import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import java.net.InetAddress;
-import java.time.LocalDate;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -59,7 +58,7 @@ class ReturnedClaimsTest {
         Optional.empty(),
         1,
         warming
-            ? Optional.of(new WarmUp(LocalDate.of(2026, 1, 1), List.of(1), Optional.empty()))
+            ? Optional.of(new WarmUp(Optional.empty(), List.of(1), false, Optional.empty()))
             : Optional.empty(),
         Optional.empty());
   }

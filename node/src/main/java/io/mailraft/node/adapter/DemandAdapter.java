@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Adapter that passes the requests of delivery for send permits and claims to the queue. */
 public final class DemandAdapter implements SendPermits, ClaimDemandListener {
-  /**
-   * Interval of retries for a counter whose daily sends are used up. The next day has a new
-   * counter.
-   */
-  private static final long NEW_DAY_SECONDS = 30;
+  /** Interval at which a sender that waits for a daily limit checks whether a new day has begun. */
+  private static final long DAY_CHECK_SECONDS = 2;
+
+  /** Checks after which the sender tries again. This ends the checks for a replaced callback. */
+  private static final int DAY_CHECKS_MAX = 15;
 
   private final QueueClaims queue;
 
@@ -52,19 +52,38 @@ public final class DemandAdapter implements SendPermits, ClaimDemandListener {
           }
         };
     queue.sends().await(dated, sends, once);
-    CompletableFuture.delayedExecutor(NEW_DAY_SECONDS, TimeUnit.SECONDS)
+    checkDay(counters, dated, called, once, DAY_CHECKS_MAX);
+  }
+
+  private void checkDay(
+      List<String> counters, List<String> dated, AtomicBoolean called, Runnable retry, int checks) {
+    CompletableFuture.delayedExecutor(DAY_CHECK_SECONDS, TimeUnit.SECONDS)
         .execute(
             () -> {
-              if (!called.get()) {
+              if (called.get()) {
+                return;
+              }
+              if (checks > 1 && today(counters).equals(dated)) {
+                checkDay(counters, dated, called, retry, checks - 1);
+              } else {
                 queue.sends().forget(dated);
-                once.run();
+                retry.run();
               }
             });
   }
 
   @Override
   public boolean spent(String warmUpCounter) {
-    return queue.sends().slots().spent(today(List.of(warmUpCounter)).getFirst());
+    Instant now = queue.clusterClock().instant();
+    String dated = SlotSpacing.dated(warmUpCounter, now);
+    // Requests also stay unanswered during an election, and the limit can have risen since.
+    return queue.sends().slots().spent(dated)
+        && queue
+            .settings()
+            .flatMap(settings -> SlotSpacing.of(settings, queue.control().warmUps(), dated, now))
+            .filter(
+                limit -> queue.control().slots().next(dated).orElse(0) < limit.budget().orElse(0))
+            .isEmpty();
   }
 
   @Override

@@ -12,9 +12,12 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.api.stored.StoredMembers;
 import io.mailraft.api.stored.StoredNode;
+import io.mailraft.api.stored.StoredWarmUp;
+import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.SlotTable;
 import io.mailraft.queue.grants.ThrottleClock;
+import io.mailraft.queue.grants.WarmUpSteps;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.ReplicatedState;
@@ -93,6 +96,10 @@ public final class ControlStateMachine implements ReplicatedState {
   private final List<GrantQuota> quotaGrants = new ArrayList<>();
   private final DocumentTable documents = new DocumentTable();
 
+  /** Steps of the warm-ups, by the name of their counter. */
+  public static final Namespace<StoredWarmUp> WARM_UPS =
+      Namespace.of("warm-ups", StoredWarmUp.parser(), EntryBackup.BACKUP_INCLUDED);
+
   private final KeyValueTable entries = new KeyValueTable();
   private final CachedEntries<SuspensionTarget, Suspension, SuspendedTargets> suspendedTargets =
       new CachedEntries<>(
@@ -111,6 +118,12 @@ public final class ControlStateMachine implements ReplicatedState {
           MEMBERS,
           key -> Optional.of(key).filter(MEMBERS_KEY::equals),
           all -> all.getOrDefault(MEMBERS_KEY, MemberList.NONE));
+  private final CachedEntries<WarmUpKey, StoredWarmUp, WarmUpSteps> warmUps =
+      new CachedEntries<>(WARM_UPS, WarmUpKey::ofCounter, WarmUpSteps::new);
+
+  /** Not a part of the published state, because no assignment depends on it. */
+  private volatile WarmUpSteps warmUpSteps = WarmUpSteps.NONE;
+
   private boolean changed;
 
   /** Whether the current entry has a record for the key-value store or the cluster document. */
@@ -199,6 +212,11 @@ public final class ControlStateMachine implements ReplicatedState {
     entries.addListener(namespace.name(), listener);
   }
 
+  /** Returns the steps of the warm-ups. They are never older than the key-value store. */
+  public WarmUpSteps warmUps() {
+    return warmUpSteps;
+  }
+
   /** Returns the grants of quotas. */
   public QuotaTable quotas() {
     return quotas;
@@ -245,6 +263,8 @@ public final class ControlStateMachine implements ReplicatedState {
     actions.load(store);
     drains.load(store);
     members.load(store);
+    warmUps.load(store);
+    warmUpSteps = warmUps.current();
     // The log index of the last change is unknown after a snapshot was installed. The next entry
     // therefore publishes the state again, with an index that nodes can report as applied.
     changed = appliedIndex >= 0;
@@ -359,6 +379,9 @@ public final class ControlStateMachine implements ReplicatedState {
           changed |= suspendedTargets.apply(record.getWriteEntries());
           changed |= actions.apply(record.getWriteEntries());
           changed |= drains.apply(record.getWriteEntries());
+          if (warmUps.apply(record.getWriteEntries())) {
+            warmUpSteps = warmUps.current();
+          }
           if (members.apply(record.getWriteEntries())) {
             changed = true;
             retireRemoved(at, batch);
@@ -533,7 +556,8 @@ public final class ControlStateMachine implements ReplicatedState {
   public static void parseValues(WriteEntries write) {
     ControlStateMachine empty = new ControlStateMachine();
     for (CachedEntries<?, ?, ?> cached :
-        List.of(empty.suspendedTargets, empty.actions, empty.drains, empty.members)) {
+        List.of(
+            empty.suspendedTargets, empty.actions, empty.drains, empty.members, empty.warmUps)) {
       var _ = cached.apply(write);
     }
   }

@@ -3,6 +3,7 @@ package io.mailraft.queue.grants;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
+import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.config.zone.ZoneConfig;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,10 +80,10 @@ public record SlotSpacing(long spacingNanos, long latenessNanos, OptionalLong bu
    *     valid
    */
   public static Optional<SlotSpacing> of(
-      ClusterDocumentSettings settings, String counter, Instant now) {
+      ClusterDocumentSettings settings, WarmUpSteps steps, String counter, Instant now) {
     String entry = Throttle.entryOf(counter);
     if (Throttle.isDaily(entry)) {
-      return daily(settings, entry, counter.substring(entry.length()), now);
+      return daily(settings, steps, counter, now);
     }
     if (entry.startsWith(ZONE)) {
       return Optional.ofNullable(settings.zones().get(entry.substring(ZONE.length())))
@@ -101,28 +102,20 @@ public record SlotSpacing(long spacingNanos, long latenessNanos, OptionalLong bu
   }
 
   private static Optional<SlotSpacing> daily(
-      ClusterDocumentSettings settings, String entry, String day, Instant now) {
+      ClusterDocumentSettings settings, WarmUpSteps steps, String counter, Instant now) {
     boolean today =
-        dated("", now.minus(MIDNIGHT_TOLERANCE)).equals(day)
-            || dated("", now.plus(MIDNIGHT_TOLERANCE)).equals(day);
+        counter.endsWith(dated("", now.minus(MIDNIGHT_TOLERANCE)))
+            || counter.endsWith(dated("", now.plus(MIDNIGHT_TOLERANCE)));
     if (!today) {
       return Optional.empty();
     }
-    if (entry.startsWith(Throttle.DAILY)) {
-      ZoneConfig zone = settings.zones().get(entry.substring(Throttle.DAILY.length()));
+    String name = counter.substring(0, counter.lastIndexOf(DAY));
+    if (name.startsWith(Throttle.DAILY)) {
+      ZoneConfig zone = settings.zones().get(name.substring(Throttle.DAILY.length()));
       return Optional.of(ofBudget(zone == null ? 0 : zone.dailyLimit().orElse(0)));
     }
-    LocalDate date = LocalDate.ofEpochDay(Long.parseLong(day.substring(DAY.length())));
-    return settings.zones().values().stream()
-        .flatMap(zone -> zone.pool().sources().stream())
-        .filter(source -> Throttle.warmUpCounter(source.id()).equals(entry))
-        .flatMap(source -> source.warmUp().stream())
-        .findFirst()
-        .map(warmUp -> warmUp.limit(date))
-        .map(limit -> limit.isPresent() ? (long) limit.getAsInt() : UNLIMITED)
-        // A removed source may be added again on the same day. Its earlier sends then still count.
-        .or(() -> Optional.of(0L))
-        .map(SlotSpacing::ofBudget);
+    long day = Long.parseLong(counter.substring(name.length() + DAY.length()));
+    return WarmUpKey.ofCounter(name).map(key -> ofBudget(steps.budget(settings, key, day)));
   }
 
   private static SlotSpacing ofBudget(long sends) {

@@ -25,6 +25,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.grants.QuotaGranter;
 import io.mailraft.queue.grants.SlotGranter;
 import io.mailraft.queue.grants.SlotSpacing;
+import io.mailraft.queue.grants.WarmUpSteps;
 import io.mailraft.queue.health.ClusterClock;
 import io.mailraft.queue.health.CutLinks;
 import io.mailraft.queue.health.FaultCause;
@@ -273,7 +274,10 @@ public final class NodeReplicas implements AutoCloseable {
             groups.getFirst(),
             control.slots(),
             control.clock(),
-            counter -> assignments.current().flatMap(now -> spacing(now, counter, clock)),
+            counter ->
+                assignments
+                    .current()
+                    .flatMap(now -> spacing(now, control.warmUps(), counter, clock)),
             System::nanoTime,
             timer);
     DecisionBatcher<RequestQuota> quotaUnits =
@@ -334,12 +338,12 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Returns the rate of a throttle counter. An automatic action overrides the document. */
   public static Optional<SlotSpacing> spacing(
-      NodeAssignment assignment, String counter, InstantSource clock) {
+      NodeAssignment assignment, WarmUpSteps warmUps, String counter, InstantSource clock) {
     return assignment
         .actions()
         .slowDown(counter)
         .flatMap(SlotSpacing::of)
-        .or(() -> SlotSpacing.of(assignment.settings(), counter, clock.instant()));
+        .or(() -> SlotSpacing.of(assignment.settings(), warmUps, counter, clock.instant()));
   }
 
   /** Creates the group of a shard, and binds the shard to it. */

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -65,10 +66,14 @@ public final class StatisticsCollector {
   /** Rows of a shard after which a run writes what it has read. */
   private static final int ROWS_MAX = 500_000;
 
+  /** Time after midnight by which the journals on this node have the last results of a day. */
+  private static final Duration DAY_END_DELAY = Duration.ofSeconds(5);
+
   private final KeyValueStore entries;
   private final CountStore store;
   private final List<RaftGroupHandle> shards;
   private final ShardProposer proposer;
+  private final WarmUps warmUps;
   private final InstantSource clock;
 
   /** By shard: log index before which this node knows that the journal has no rows. */
@@ -86,11 +91,13 @@ public final class StatisticsCollector {
       KeyValueStore entries,
       List<RaftGroupHandle> shards,
       ShardProposer proposer,
+      WarmUps warmUps,
       InstantSource clock) {
     this.entries = entries;
     this.store = new CountStore(entries);
     this.shards = shards;
     this.proposer = proposer;
+    this.warmUps = warmUps;
     this.clock = clock;
   }
 
@@ -120,8 +127,9 @@ public final class StatisticsCollector {
   }
 
   /**
-   * Adds the oldest hour of the journals to the statistics, and sums up or deletes old entries. Has
-   * no effect unless this node leads the control group.
+   * Adds the oldest hour of the journals to the statistics, and sums up or deletes old entries.
+   * After the end of a day, decides about the warm-ups. Has no effect unless this node leads the
+   * control group.
    */
   public synchronized void collectIfLeading() throws QueueException {
     recentBytes = Math.max(0, recentBytes - BYTES_PER_INTERVAL);
@@ -131,7 +139,11 @@ public final class StatisticsCollector {
     if (--runsUntilTidy < 0 && !tidy()) {
       runsUntilTidy = RUNS_PER_TIDY;
     }
-    collect();
+    long day = (clock.millis() - DAY_END_DELAY.toMillis()) / CountStore.DAY_MILLIS;
+    OptionalLong hour = collect();
+    if (day == today() && hour.orElse(Long.MAX_VALUE) >= day * CountStore.DAY_HOURS) {
+      warmUps.review(day);
+    }
     trim();
   }
 
@@ -148,7 +160,8 @@ public final class StatisticsCollector {
     return next;
   }
 
-  private void collect() throws QueueException {
+  /** Returns the oldest hour that the journals had; empty if all of their rows were counted. */
+  private OptionalLong collect() throws QueueException {
     Optional<Row<StoredCountPositions>> positions = positions();
     List<Long> next = nextIndexes(positions);
     SortedMap<Long, List<Integer>> shardsByHour = new TreeMap<>();
@@ -163,9 +176,10 @@ public final class StatisticsCollector {
           });
     }
     if (shardsByHour.isEmpty()) {
-      return;
+      return OptionalLong.empty();
     }
     long hour = shardsByHour.firstKey();
+    Optional<WarmUpResults> results = warmUps.results(hour / CountStore.DAY_HOURS);
     Hour counts = new Hour();
     WitnessTable witnesses = store.witnesses(hour);
     for (int shard : shardsByHour.firstEntry().getValue()) {
@@ -180,13 +194,22 @@ public final class StatisticsCollector {
             }
             row.getTalliesList().forEach(counts::add);
             row.getTalliesList().forEach(tally -> witnesses.add(tally, row.getStampMillis()));
+            results.ifPresent(
+                day -> row.getTalliesList().forEach(tally -> day.add(shard, index, tally)));
             next.set(shard, index + 1);
             return true;
           });
     }
+    for (List<EntryChange> changes : results.map(day -> day.writes(next)).orElse(List.of())) {
+      recentBytes += bytes(changes);
+      if (!entries.write(changes)) {
+        return OptionalLong.of(hour);
+      }
+    }
     List<EntryChange> changes = new ArrayList<>(changes(hour, counts));
     witnesses.change().ifPresent(changes::add);
     var _ = write(positions, next, changes);
+    return OptionalLong.of(hour);
   }
 
   /**

@@ -87,7 +87,7 @@ final class WitnessTable {
       merge(
           tally.getAccount(),
           StoredWitness.newBuilder()
-              .setWitness(witness)
+              .setWitness(witness.toBuilder().clearCategory().clearDomain().clearHost())
               .setEvents(1)
               .setLastMillis((int) (stampMillis % CountStore.HOUR_MILLIS))
               .build());

@@ -8,7 +8,8 @@ import io.mailraft.api.stored.StoredSlots;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
-import io.mailraft.config.receiver.Throttle;
+import io.mailraft.config.zone.WarmUp;
+import io.mailraft.config.zone.WarmUpKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ final class SlotAllocatorTest {
   private static final long MINUTE = Duration.ofMinutes(1).toNanos();
   private static final Instant NOON = Instant.parse("2026-01-02T12:00:00Z");
   private static final String WARMING =
-      SlotSpacing.dated(Throttle.warmUpCounter("192.0.2.1"), NOON);
+      SlotSpacing.dated(new WarmUpKey("192.0.2.1", WarmUp.OTHER).counter(), NOON);
 
   private static ClusterDocumentSettings settings(String pool) {
     try {
@@ -48,7 +49,7 @@ final class SlotAllocatorTest {
     SlotAllocator allocator =
         new SlotAllocator(
             Map.of(WARMING, StoredSlots.newBuilder().setNextNanos(95).build()),
-            name -> SlotSpacing.of(inForce.getFirst(), name, NOON),
+            name -> SlotSpacing.of(inForce.getFirst(), WarmUpSteps.NONE, name, NOON),
             10 * MINUTE);
     inForce.set(0, settings(""));
     GrantSlots without =
@@ -86,7 +87,8 @@ final class SlotAllocatorTest {
     SlotAllocator allocator =
         new SlotAllocator(
             Map.of(WARMING, StoredSlots.newBuilder().setNextNanos(95).build()),
-            name -> SlotSpacing.of(settings(""), name, NOON.plus(Duration.ofDays(1))),
+            name ->
+                SlotSpacing.of(settings(""), WarmUpSteps.NONE, name, NOON.plus(Duration.ofDays(1))),
             10 * MINUTE);
     assertThat(allocator.decide(List.of(), 12 * MINUTE, 0).getForgottenList())
         .containsExactly(WARMING);
@@ -97,7 +99,7 @@ final class SlotAllocatorTest {
     ClusterDocumentSettings warm =
         settings("{ address: 192.0.2.1, warmup: { start: 2026-01-01, perDay: [100] } }");
     SlotAllocator allocator =
-        new SlotAllocator(Map.of(), name -> SlotSpacing.of(warm, name, NOON), 0);
+        new SlotAllocator(Map.of(), name -> SlotSpacing.of(warm, WarmUpSteps.NONE, name, NOON), 0);
     GrantSlots given = allocator.decide(List.of(request(WARMING, 50_000)), MINUTE, 0);
     assertThat(given.getGrants(0).getCount()).isEqualTo(50_000);
   }

@@ -6,13 +6,17 @@ import io.mailraft.api.link.SlotRequest;
 import io.mailraft.api.log.GrantSlots;
 import io.mailraft.api.log.GrantedSlots;
 import io.mailraft.api.stored.StoredSlots;
+import io.mailraft.api.stored.StoredWarmUp;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
+import io.mailraft.config.zone.WarmUp;
+import io.mailraft.config.zone.WarmUpKey;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,27 +82,42 @@ final class SlotSpacingTest {
                     warmup: { start: 2026-01-01, perDay: [50, 100] }
             """,
             "zones");
-    String counter = Throttle.warmUpCounter("192.0.2.1");
+    String counter = new WarmUpKey("192.0.2.1", WarmUp.OTHER).counter();
     Instant second = Instant.parse("2026-01-02T12:00:00Z");
     assertThat(
-            SlotSpacing.of(settings, SlotSpacing.dated(counter, second), second)
+            SlotSpacing.of(settings, WarmUpSteps.NONE, SlotSpacing.dated(counter, second), second)
                 .orElseThrow()
                 .budget())
         .hasValue(100);
     Instant warm = Instant.parse("2026-01-03T12:00:00Z");
     assertThat(
-            SlotSpacing.of(settings, SlotSpacing.dated(counter, warm), warm)
+            SlotSpacing.of(settings, WarmUpSteps.NONE, SlotSpacing.dated(counter, warm), warm)
                 .orElseThrow()
                 .budget()
                 .orElseThrow())
         .isGreaterThan(1_000_000_000_000L);
-    assertThat(SlotSpacing.of(settings, SlotSpacing.dated(counter, warm), second)).isEmpty();
+    assertThat(SlotSpacing.of(settings, WarmUpSteps.NONE, SlotSpacing.dated(counter, warm), second))
+        .isEmpty();
     Instant early = Instant.parse("2025-12-31T12:00:00Z");
     assertThat(
-            SlotSpacing.of(settings, SlotSpacing.dated(counter, early), early)
+            SlotSpacing.of(settings, WarmUpSteps.NONE, SlotSpacing.dated(counter, early), early)
                 .orElseThrow()
                 .budget())
         .hasValue(0);
+  }
+
+  @Test
+  void i7_until_the_decision_of_a_day_a_warm_up_has_the_lowest_limit_that_can_follow() {
+    WarmUp warmUp = new WarmUp(Optional.empty(), List.of(50, 100, 200), true, Optional.empty());
+    WarmUpKey key = new WarmUpKey("192.0.2.1", WarmUp.OTHER);
+    WarmUpSteps steps =
+        new WarmUpSteps(
+            Map.of(key, StoredWarmUp.newBuilder().setAutomatic(true).setDay(9).setStep(2).build()));
+    assertThat(steps.limit(key, warmUp, 9)).hasValue(200);
+    assertThat(steps.limit(key, warmUp, 10)).hasValue(100);
+    WarmUp restarted =
+        new WarmUp(Optional.of(LocalDate.ofEpochDay(9)), warmUp.steps(), true, Optional.empty());
+    assertThat(steps.limit(key, restarted, 9)).hasValue(50);
   }
 
   @Test

@@ -248,6 +248,7 @@ class StatisticsTest {
             (_, _) -> {
               throw new AssertionError();
             },
+            queue.warmUps(),
             InstantSource.fixed(now.plus(DAY.multipliedBy(40))));
     for (int run = 0; run < 5; run++) {
       later.collectIfLeading();

@@ -10,6 +10,7 @@ import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
 import io.mailraft.testkit.SessionStage;
@@ -17,6 +18,7 @@ import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.torture.faults.CleanupStack;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +52,7 @@ class ConsoleIncidentTest {
             """
             zones:
               bulk: { host: 127.0.0.1, port: %1$d, pool: [ { address: 127.0.0.11, name: s11.example } ] }
-              spare: { host: 127.0.0.1, port: %1$d, pool: [ { address: 127.0.0.12, name: s12.example } ] }
+              spare: { host: 127.0.0.1, port: %1$d, pool: [ { address: 127.0.0.12, name: s12.example, warmup: { perDay: [1000, 2000, 3000] } } ] }
             """
                 .formatted(provider.port()));
     cleanupStack.push(run::close);
@@ -79,6 +81,18 @@ class ConsoleIncidentTest {
     assertThat(page.locator("dialog")).containsText("done");
     page.keyboard().press("Escape");
     Await.until(ClusterRun.TIMEOUT, "all arrived", () -> provider.arrived(DOMAIN) == DELIVERIES);
+
+    console.show("sources/127.0.0.12");
+    Locator warmUp = page.locator("tr", new Page.LocatorOptions().setHasText("small receivers"));
+    console.button("Hold 127.0.0.12 at small receivers").click();
+    page.getByLabel("Reason").fill("the provider is cautious");
+    page.keyboard().press("Enter");
+    assertThat(warmUp).containsText("the provider is cautious");
+    CommandResult set = run.command("warmup", "set", "127.0.0.12", "--step", "3");
+    Assertions.assertThat(set.text()).containsPattern("127.0.0.12 +other +held +3/3 +\\d+ +3000");
+    console.show("sources");
+    assertThat(warmUp).containsText("3 of 3");
+    console.savePicture("incident-warm-up");
 
     console.show("sources/127.0.0.11");
     console.button("Suspend source").click();

@@ -7,6 +7,7 @@ import { Restrictions } from "../restrictions.js";
 import { link } from "../router.js";
 import { SuspensionButton } from "../suspension.js";
 import { Cluster, Empty, Problem, State, Table, Text, html, number } from "../ui.js";
+import { WarmUps } from "../warmup.js";
 import { SiteTabs } from "./sites.js";
 
 const SOURCES_MAX = 5000;
@@ -71,7 +72,7 @@ export function SourceTable({ names }) {
   `;
 }
 
-export const Sources = () => html`<h1>Sending</h1><${SiteTabs} page="sources" /><${SourceTable} />`;
+export const Sources = () => html`<h1>Sending</h1><${SiteTabs} page="sources" /><${SourceTable} /><${WarmUps} />`;
 
 export function Source({ route, name }) {
   const cluster = useContext(Cluster);
@@ -86,6 +87,7 @@ export function Source({ route, name }) {
       <div><dt>Nodes</dt><dd>${source.nodes.length > 0 ? links("nodes", source.nodes) : "none"}</dd></div>
     </dl>
     <${Restrictions} suspension=${(item) => item.kind === "source" && item.name === name} action=${(item) => item.source === name} />
+    <${WarmUps} source=${name} />
     <${Report} route=${route} filters=${{ source: name }} />
     <${Changes} name=${name} />
   `;

@@ -3,7 +3,9 @@ package io.mailraft.delivery.schedule.limit;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.delivery.ZoneAssignment;
+import io.mailraft.delivery.route.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,11 +54,12 @@ public record SiteLimits(
    * Returns the limits of an assignment.
    *
    * @param binding throttles that apply to the site
+   * @param route route of the site
    * @param site name of the site
    * @param source name of the source, as in {@link io.mailraft.delivery.route.Source#text}
    */
   public static SiteLimits of(
-      ZoneAssignment plan, List<Throttle> binding, String site, String source) {
+      ZoneAssignment plan, List<Throttle> binding, Route.ToSite route, String site, String source) {
     Optional<Rate> zoneRate = plan.config().throttle();
     Optional<PoolSource> warming =
         plan.sources().stream()
@@ -74,7 +77,10 @@ public record SiteLimits(
       spacingNanos = zoneRate.get().spacingNanos();
     }
     plan.config().dailyLimit().ifPresent(_ -> counters.add(Throttle.DAILY + zone));
-    warming.ifPresent(each -> counters.add(Throttle.warmUpCounter(each.id())));
+    if (warming.isPresent()) {
+      String receiver = plan.receivers().receiverName(route.hostNames());
+      counters.add(new WarmUpKey(source, plan.receivers().warmUpReceiver(receiver)).counter());
+    }
     for (Throttle throttle : binding) {
       String counter = throttle.counter(zone, site, source);
       if (throttle.rate().isPresent()) {

@@ -58,10 +58,18 @@ public final class CountJournal {
 
   private record OpenTally(Counts counts, List<Witness> witnesses) {
     /** Adds the mailbox of a delivery, with bits of {@link Evidence}. Ignores 0. */
-    void witness(StoredDelivery delivery, int kinds) {
+    void witness(StoredDelivery delivery, StoredEventOrBuilder event, int kinds) {
       if (kinds != 0) {
+        // The address follows the name of the host.
+        String host = event.getNumber() == 0 ? "" : event.getHost().split(" ", 2)[0];
         witnesses.add(
-            Witness.newBuilder().setMailbox(Evidence.mailbox(delivery)).setKinds(kinds).build());
+            Witness.newBuilder()
+                .setMailbox(Evidence.mailbox(delivery))
+                .setKinds(kinds)
+                .setCategoryValue(event.getCategoryValue())
+                .setDomain(delivery.getDomain().hashCode())
+                .setHost(host)
+                .build());
       }
     }
   }
@@ -93,7 +101,7 @@ public final class CountJournal {
     Counts counts = tally.counts().add(counter.get(), 1);
     int kinds = evidence(event);
     boolean isSeenByNode = event.getKind() == EventKind.EVENT_BOUNCED;
-    tally.witness(delivery, isSeenByNode ? kinds | countTrusted(counts, kinds) : kinds);
+    tally.witness(delivery, event, isSeenByNode ? kinds | countTrusted(counts, kinds) : kinds);
     if (counter.get() == Counter.BOUNCED || counter.get() == Counter.DEFERRED) {
       counts.addRefusals(counter.get() == Counter.BOUNCED, event.getCategoryValue(), 1);
     } else if (counter.get() == Counter.DELIVERED) {
@@ -122,13 +130,14 @@ public final class CountJournal {
     int kinds = evidence(event);
     if (kinds != 0) {
       OpenTally tally = tally(message, delivery, event, batch);
-      tally.witness(delivery, countTrusted(tally.counts(), kinds));
+      tally.witness(delivery, event, countTrusted(tally.counts(), kinds));
     }
   }
 
   /** Returns the bits of the kinds of {@link Evidence} of an event, regardless of trust. */
   private static int evidence(StoredEventOrBuilder event) {
     return switch (event.getKind()) {
+      case EVENT_DEFERRED -> event.getSource().isEmpty() ? 0 : Evidence.DEFERRAL.bit();
       case EVENT_COMPLAINED -> Evidence.COMPLAINT.bit();
       case EVENT_BOUNCED, EVENT_BOUNCE_REPORTED ->
           event.getCategory() == ReplyCategory.RECIPIENT_UNKNOWN

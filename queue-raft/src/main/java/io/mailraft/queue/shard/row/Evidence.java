@@ -23,7 +23,9 @@ public enum Evidence {
   UNKNOWN_RECIPIENT,
   TRUSTED_COMPLAINT,
   TRUSTED_BOUNCE,
-  TRUSTED_UNKNOWN_RECIPIENT;
+  TRUSTED_UNKNOWN_RECIPIENT,
+  /** A temporary refusal that a node has seen itself. Only warm-ups count it. */
+  DEFERRAL;
 
   /** Bits of the kinds that the rules for harmful senders count. */
   public static final int OF_SENDERS = 2 * TRUSTED_UNKNOWN_RECIPIENT.bit() - 1;
@@ -48,6 +50,7 @@ public enum Evidence {
       case COMPLAINT -> counts.get(Counter.COMPLAINED);
       case BOUNCE -> counts.get(Counter.BOUNCED);
       case UNKNOWN_RECIPIENT -> counts.refusals(true, ReplyCategory.RECIPIENT_UNKNOWN);
+      case DEFERRAL -> counts.get(Counter.DEFERRED);
       case TRUSTED_COMPLAINT -> counts.get(Counts.Trusted.COMPLAINTS);
       case TRUSTED_BOUNCE -> counts.get(Counts.Trusted.BOUNCES);
       case TRUSTED_UNKNOWN_RECIPIENT -> counts.get(Counts.Trusted.UNKNOWN_RECIPIENTS);
