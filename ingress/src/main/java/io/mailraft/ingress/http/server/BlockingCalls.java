@@ -12,6 +12,7 @@ import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -27,6 +28,7 @@ public final class BlockingCalls implements AutoCloseable {
   private final Duration stallTimeout;
   private final Duration bodyTimeout;
   private final HeapBudget heap;
+  private final boolean isForStreams;
 
   /** Handler of one kind of request. */
   @FunctionalInterface
@@ -50,6 +52,26 @@ public final class BlockingCalls implements AutoCloseable {
    */
   public BlockingCalls(
       int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
+    this(concurrentMax, stallTimeout, bodyTimeout, heap, false);
+  }
+
+  /**
+   * Returns an adapter for responses that stay open for a long time. At the limit, an account with
+   * few of them interrupts the oldest call of the account that has the most. All clients without an
+   * account count as one, because one client can have many addresses.
+   */
+  public static BlockingCalls forStreams(
+      int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
+    return new BlockingCalls(concurrentMax, stallTimeout, bodyTimeout, heap, true);
+  }
+
+  private BlockingCalls(
+      int concurrentMax,
+      Duration stallTimeout,
+      Duration bodyTimeout,
+      HeapBudget heap,
+      boolean isForStreams) {
+    this.isForStreams = isForStreams;
     this.heap = heap;
     this.uploads = new KeyedPermits(concurrentMax, HeapShare.HTTP_REQUESTS, REQUEST_BYTES);
     this.reads = new KeyedPermits(concurrentMax, HeapShare.HTTP_REQUESTS, REQUEST_BYTES);
@@ -73,11 +95,20 @@ public final class BlockingCalls implements AutoCloseable {
       // A slow upload can occupy its permit for a long time. Separate limits keep other requests
       // possible.
       KeyedPermits limiter = context.method() == HttpMethod.POST ? uploads : reads;
-      String client = exchange.clientName();
-      limiter
-          .acquire(client)
+      String client = isForStreams && exchange.account().isEmpty() ? "" : exchange.clientName();
+      CompletableFuture<Thread> thread = new CompletableFuture<>();
+      Runnable interrupt =
+          () -> {
+            var _ = thread.thenAccept(Thread::interrupt);
+          };
+      (isForStreams ? limiter.acquireOrDisplace(client, interrupt) : limiter.acquire(client))
           .ifPresentOrElse(
-              permit -> threads.execute(() -> run(call, exchange, context, permit)),
+              permit ->
+                  threads.execute(
+                      () -> {
+                        thread.complete(Thread.currentThread());
+                        run(call, exchange, context, permit);
+                      }),
               () -> exchange.fail(refusal(limiter.hasFairShare(client))));
       return HttpResponse.of(exchange.answer());
     };

@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -50,10 +51,14 @@ class BlockingCallsTest {
   void start() {
     BlockingCalls calls =
         new BlockingCalls(CONCURRENT_MAX, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
+    BlockingCalls streams =
+        BlockingCalls.forStreams(
+            CONCURRENT_MAX, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
     Server server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
             .service("/read", calls.service(this::read))
+            .service("/stream", streams.service(this::stream))
             .service("/broken/{how}", calls.service(BlockingCallsTest::breakOff))
             .decorator(
                 (delegate, context, request) -> {
@@ -66,6 +71,7 @@ class BlockingCallsTest {
             .build();
     server.start().join();
     open.push(calls);
+    open.push(streams);
     open.push(server);
     port = server.activeLocalPort();
   }
@@ -84,6 +90,16 @@ class BlockingCallsTest {
       exchange.json(HttpStatus.OK, json -> json.writeNumber(bytes));
     } finally {
       reading.decrementAndGet();
+    }
+  }
+
+  /** Answers when it is interrupted. */
+  private void stream(HttpCall exchange) throws IOException {
+    reading.incrementAndGet();
+    try {
+      new CountDownLatch(1).await();
+    } catch (InterruptedException e) {
+      exchange.json(HttpStatus.OK, json -> json.writeString("ended"));
     }
   }
 
@@ -117,6 +133,11 @@ class BlockingCallsTest {
   }
 
   private Socket send(String from, String method, String headers, String body) throws IOException {
+    return send(from, method, "/read", headers, body);
+  }
+
+  private Socket send(String from, String method, String path, String headers, String body)
+      throws IOException {
     Socket socket = new Socket();
     open.push(socket);
     socket.setSoTimeout((int) TIMEOUT.toMillis());
@@ -124,7 +145,9 @@ class BlockingCallsTest {
     socket.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port));
     String request =
         method
-            + " /read HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
+            + " "
+            + path
+            + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
             + headers
             + "\r\n"
             + body;
@@ -201,6 +224,24 @@ class BlockingCallsTest {
     assertThat(post("127.0.0.3", "user: ALICE\r\n")).startsWith("429 ");
     assertThat(post("127.0.0.1", "user: bob\r\n")).startsWith("200 ");
     assertThat(post("127.0.0.1")).startsWith("200 ");
+  }
+
+  private Socket startStream(String from, String headers) throws IOException {
+    int before = reading.get();
+    Socket socket = send(from, "GET", "/stream", headers, "");
+    await(() -> reading.get() > before);
+    return socket;
+  }
+
+  @Test
+  void i15_a_new_account_gets_a_stream_of_the_client_that_has_the_most() throws Exception {
+    Socket oldest = startStream("127.0.0.1", "");
+    startStream("127.0.0.2", "");
+    assertThat(answer(send("127.0.0.3", "GET", "/stream", "", ""))).startsWith("429 ");
+    startStream("127.0.0.1", "user: alice\r\n");
+    startStream("127.0.0.1", "user: bob\r\n");
+    startStream("127.0.0.1", "user: carol\r\n");
+    assertThat(answer(oldest)).startsWith("200 ").contains("ended");
   }
 
   @Test

@@ -30,7 +30,7 @@ public final class EventsApi implements AutoCloseable {
   public EventsApi(SubmissionEndpoints shared, Supplier<ClusterState> cluster) {
     this.shared = shared;
     this.streams =
-        new BlockingCalls(
+        BlockingCalls.forStreams(
             STREAMS_MAX,
             shared.context().stallTimeout(),
             shared.context().requestTimeout(),
