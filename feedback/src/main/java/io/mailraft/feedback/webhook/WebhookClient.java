@@ -29,6 +29,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
+import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.tls.ChainLimits;
 import io.mailraft.security.secrets.StoredSecrets;
 import java.io.IOException;
@@ -47,7 +48,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +81,7 @@ public final class WebhookClient implements AutoCloseable {
   private final Function<WebhookConfig, StoredSecrets> secrets;
   private final InstantSource clock;
   private final TrustManagerFactory authorities;
-  private final Semaphore extraRequests = new Semaphore(EXTRA_REQUESTS_MAX);
+  private final KeyedPermits extraRequests = new KeyedPermits(EXTRA_REQUESTS_MAX);
 
   /** Created for the first request, because its TLS library takes long to start. */
   @GuardedBy("this")
@@ -125,21 +125,9 @@ public final class WebhookClient implements AutoCloseable {
     return existing;
   }
 
-  /**
-   * Reserves parallel requests for an endpoint of an account, and returns their number. Does not
-   * wait, because endpoints that hang must not stop others.
-   */
-  int reserveExtraRequests(int wanted) {
-    int reserved = 0;
-    while (reserved < wanted && extraRequests.tryAcquire()) {
-      reserved++;
-    }
-    return reserved;
-  }
-
-  /** Releases the result of {@link #reserveExtraRequests}. */
-  void releaseExtraRequests(int reserved) {
-    extraRequests.release(reserved);
+  /** Returns the permits for parallel requests of the endpoints of accounts, by account. */
+  KeyedPermits extraRequests() {
+    return extraRequests;
   }
 
   /** Sends a request and waits for the response, for at most the timeout of the endpoint. */

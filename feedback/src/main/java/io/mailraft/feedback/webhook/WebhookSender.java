@@ -12,6 +12,7 @@ import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.replica.WebhookPositions;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.limit.KeyedPermits;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -20,10 +21,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -50,9 +47,6 @@ final class WebhookSender {
 
   private static final Duration QUEUE_RETRY = Duration.ofSeconds(1);
   private static final Duration ERROR_RETRY = Duration.ofSeconds(30);
-
-  /** Maximum number of requests at the same time, for formats with one request for each event. */
-  private static final int PARALLEL_REQUESTS = 10;
 
   private static final int ERROR_CHARS_MAX = 300;
 
@@ -501,41 +495,10 @@ final class WebhookSender {
     if (requests.size() == 1) {
       return List.of(client.send(endpoint, requests.getFirst()));
     }
-    if (endpoint.owner().isEmpty()) {
-      return responses(requests, PARALLEL_REQUESTS);
-    }
-    int extra = client.reserveExtraRequests(Math.min(requests.size(), PARALLEL_REQUESTS) - 1);
-    try {
-      return responses(requests, 1 + extra);
-    } finally {
-      client.releaseExtraRequests(extra);
-    }
-  }
-
-  private List<WebhookResponse> responses(List<WebhookRequest> requests, int parallel)
-      throws InterruptedException {
-    List<WebhookResponse> responses = new ArrayList<>();
-    try (ExecutorService threads =
-        Executors.newFixedThreadPool(
-            parallel, Thread.ofVirtual().name(thread.getName() + "-", 0).factory())) {
-      try {
-        for (Future<WebhookResponse> future :
-            threads.invokeAll(
-                requests.stream()
-                    .map(
-                        request ->
-                            (java.util.concurrent.Callable<WebhookResponse>)
-                                () -> client.send(endpoint, request))
-                    .toList())) {
-          responses.add(future.get());
-        }
-      } catch (ExecutionException e) {
-        throw new IllegalStateException("cannot send a request", e);
-      } finally {
-        threads.shutdownNow();
-      }
-    }
-    return responses;
+    KeyedPermits permits =
+        endpoint.owner().isPresent() ? client.extraRequests() : new KeyedPermits(Integer.MAX_VALUE);
+    return new ParallelRequests(requests, request -> client.send(endpoint, request))
+        .send(permits, endpoint.owner().map(WebhookConfig.Owner::accountId).orElse(""));
   }
 
   private StoredWebhook failed(StoredWebhook state, WebhookResponse response)

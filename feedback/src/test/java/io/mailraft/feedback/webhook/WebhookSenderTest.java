@@ -30,6 +30,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.TestAuthority;
@@ -628,11 +629,12 @@ class WebhookSenderTest {
   void i13_endpoints_of_accounts_that_hang_share_a_limit_of_requests_and_block_nobody()
       throws Exception {
     int endpoints = 40;
-    int requestsMax = endpoints + 200;
+    int requestsMax = endpoints + 100; // An account gets half of the permits.
     Instant start = Instant.now();
     int messages = 30;
     for (int i = 0; i < messages; i++) {
       submit("many:1");
+      submit("other:1");
     }
     // A sender that is ahead of the shared reader would get only a few events in its batch.
     try (WebhookReceiver first = new WebhookReceiver()) {
@@ -641,7 +643,9 @@ class WebhookSenderTest {
           TIMEOUT, "all events are read", () -> events(first.requests()).size() >= messages);
     }
     CountDownLatch answer = new CountDownLatch(1);
+    List<KeyedPermits.Permit> ofOthers = new ArrayList<>();
     try (WebhookReceiver hanging = new WebhookReceiver();
+        WebhookReceiver parallel = new WebhookReceiver();
         WebhookReceiver working = new WebhookReceiver()) {
       hanging.script(
           _ -> {
@@ -656,13 +660,40 @@ class WebhookSenderTest {
       Await.until(TIMEOUT, "events arrive", () -> working.requests().size() >= messages);
 
       assertThat(hanging.requests().size()).isEqualTo(requestsMax);
+
+      for (int i = 0; i < 100; i++) {
+        client.extraRequests().acquire("account " + i).ifPresent(ofOthers::add);
+      }
+      assertThat(client.extraRequests().acquire("any")).isEmpty();
+      CountDownLatch together = new CountDownLatch(ParallelRequests.PARALLEL_MAX - 1);
+      parallel.script(
+          _ -> {
+            together.countDown();
+            var _ = Uninterruptibles.awaitUninterruptibly(together, TIMEOUT);
+            return Answer.OK;
+          });
+      sendSince("other:1", start, parallel.url("/"), Format.RESEND);
+      Await.until(
+          TIMEOUT, "another account gets parallel requests", () -> together.getCount() == 0);
+
+      answer.countDown();
+      Await.until(
+          TIMEOUT,
+          "the interrupted requests are repeated",
+          () -> hanging.requests().size() > endpoints * messages);
+      assertThat(senders).allMatch(sender -> failures(sender) == 0);
     } finally {
+      ofOthers.forEach(KeyedPermits.Permit::release);
       answer.countDown();
     }
   }
 
   private void sendSince(Instant start, URI url, Format format) throws Exception {
-    WebhookConfig endpoint = ofAccount("many:1", url, Duration.ofDays(365), format);
+    sendSince("many:1", start, url, format);
+  }
+
+  private void sendSince(String account, Instant start, URI url, Format format) throws Exception {
+    WebhookConfig endpoint = ofAccount(account, url, Duration.ofDays(365), format);
     new WebhookStates(queue.entries())
         .update(endpoint.name(), _ -> WebhookSender.startingAt(queue.history(), start));
     send(endpoint);
