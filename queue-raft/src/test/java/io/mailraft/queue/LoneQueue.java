@@ -29,6 +29,7 @@ public final class LoneQueue {
   public static final int REPLY_RULES = 7;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final long HISTORY_BYTES_MAX = 64 << 20;
 
   private LoneQueue() {}
 
@@ -57,7 +58,12 @@ public final class LoneQueue {
 
   /** Like {@link #start(Path)}, with a number of shards. */
   public static Queue start(Path directory, int shards) throws Exception {
-    Queue queue = open(directory, shards);
+    return start(directory, shards, HISTORY_BYTES_MAX);
+  }
+
+  /** Like {@link #start(Path, int)}, with a limit for the size of the history. */
+  public static Queue start(Path directory, int shards, long historyBytesMax) throws Exception {
+    Queue queue = open(directory, shards, historyBytesMax);
     queue.start(_ -> {}, new IdleHost());
     QueueCluster.awaitStart(queue);
     return queue;
@@ -70,10 +76,10 @@ public final class LoneQueue {
 
   /** Returns a queue that is not started. */
   public static Queue open(Path directory) throws IOException {
-    return open(directory, 1);
+    return open(directory, 1, HISTORY_BYTES_MAX);
   }
 
-  private static Queue open(Path directory, int shards) throws IOException {
+  private static Queue open(Path directory, int shards, long historyBytesMax) throws IOException {
     return Queue.open(
         new QueueSettings(
             new NodeConfig("n1", directory, List.of()),
@@ -95,7 +101,7 @@ public final class LoneQueue {
                 Optional.of(32L << 20),
                 1 << 20,
                 Duration.ofDays(1),
-                new TimelineConfig(Duration.ofDays(7), 64 << 20)),
+                new TimelineConfig(Duration.ofDays(7), historyBytesMax)),
             ReceiverSettings.BUILT_IN,
             NodeAddresses.newBuilder().setReplyRules(REPLY_RULES).build(),
             "zones: {}\n"),

@@ -93,7 +93,7 @@ final class EventBatchReader implements AutoCloseable {
       if (page.idle() && !collector.isEmpty()) {
         return collector.batch(false);
       }
-      collector.addGap(page);
+      stream.lostUntilMillis(position, page).ifPresent(millis -> collector.addGap(page, millis));
       rest.addAll(page.events());
       pageEnd = page.end();
     }
@@ -114,11 +114,11 @@ final class EventBatchReader implements AutoCloseable {
     List<RequestFormat.Entry> entries = new ArrayList<>();
     long endMillis = positionMillis;
     EventCursor cursor = position;
-    StreamPage page;
+    EventCursor after;
     do {
-      EventCursor after = cursor;
-      page = stream.read(() -> history.between(after, end, SharedEventReader.PAGE));
-      if (page.gap() && lost.isEmpty()) {
+      after = cursor;
+      StreamPage page = stream.between(after, end);
+      if (lost.isEmpty() && stream.lostUntilMillis(after, page).isPresent()) {
         return Optional.empty();
       }
       for (StreamPage.Item item : page.events()) {
@@ -126,7 +126,7 @@ final class EventBatchReader implements AutoCloseable {
         endMillis = Math.max(endMillis, item.event().what().getStampMillis());
       }
       cursor = page.end();
-    } while (!page.events().isEmpty());
+    } while (!cursor.equals(after));
     return Optional.of(new WebhookBatch(entries, lost, end, endMillis, true));
   }
 
@@ -168,19 +168,22 @@ final class EventBatchReader implements AutoCloseable {
       return true;
     }
 
-    void addGap(StreamPage page) {
-      if (page.gap()) {
-        long until =
-            page.events().stream()
-                .mapToLong(item -> item.event().what().getStampMillis())
-                .min()
-                .orElse(positionMillis);
-        lost =
-            Optional.of(
-                new WebhookBatch.Lost(
-                    lost.map(WebhookBatch.Lost::fromMillis).orElse(positionMillis),
-                    Math.max(positionMillis, until)));
-      }
+    /**
+     * @param lastMillis time of the newest lost event; 0 if it is unknown
+     */
+    void addGap(StreamPage page, long lastMillis) {
+      long until =
+          lastMillis > 0
+              ? lastMillis + 1
+              : page.events().stream()
+                  .mapToLong(item -> item.event().what().getStampMillis())
+                  .min()
+                  .orElse(positionMillis);
+      WebhookBatch.Lost before = lost.orElse(new WebhookBatch.Lost(positionMillis, positionMillis));
+      lost =
+          Optional.of(
+              new WebhookBatch.Lost(
+                  Math.min(before.fromMillis(), until), Math.max(before.untilMillis(), until)));
     }
 
     WebhookBatch batch(boolean full) {

@@ -2,19 +2,25 @@ package io.mailraft.feedback.webhook;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.EventStream;
+import io.mailraft.queue.query.GapDetector;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -86,6 +92,7 @@ final class SharedEventReader implements AutoCloseable {
    * Events that were read together.
    *
    * @param byAccount events by {@link EventSelector#account}
+   * @param gap as in {@link StreamPage}, for all accounts
    * @param millis time of the newest event
    * @param keptUntilNanos earliest time at which the page is dropped
    */
@@ -93,6 +100,7 @@ final class SharedEventReader implements AutoCloseable {
       List<StreamPage.Item> events,
       Map<String, List<StreamPage.Item>> byAccount,
       EventCursor end,
+      boolean gap,
       long millis,
       long bytes,
       long keptUntilNanos) {}
@@ -159,16 +167,16 @@ final class SharedEventReader implements AutoCloseable {
 
   private void follow(long firstDropNanos) throws QueueException, InterruptedException {
     if (window.isEmpty()) {
-      restart(history.lowestAt(clock.instant().minus(LOOK_BACK)));
+      EventCursor start = history.lowestAt(clock.instant().minus(LOOK_BACK));
+      window = Optional.of(new Window(start, List.of(), 0));
+      subscriptions.keySet().forEach(this::wake);
     }
     try (EventStream stream = history.follow(window.orElseThrow().end())) {
       while (open) {
         StreamPage read = stream.next(PAGE, IDLE);
         onRead.accept(read.events().size());
         Page page = page(read, Math.max(KEPT_MIN.toNanos(), firstDropNanos - System.nanoTime()));
-        if (read.gap()) {
-          restart(read.end()); // Each endpoint finds out itself whether the gap concerns it.
-        } else if (!read.end().equals(window.orElseThrow().end())) {
+        if (!read.end().equals(window.orElseThrow().end())) {
           add(page);
         }
         if (read.events().size() < PAGE && page.bytes() < FULL_PAGE_BYTES && !read.idle()) {
@@ -178,25 +186,21 @@ final class SharedEventReader implements AutoCloseable {
     }
   }
 
-  private void restart(EventCursor start) {
-    window = Optional.of(new Window(start, List.of(), 0));
-    subscriptions.keySet().forEach(this::wake);
-  }
-
   private static Page page(StreamPage read, long keptNanos) {
     long bytes = 0;
+    Set<MessageId> counted = new HashSet<>();
     for (StreamPage.Item item : read.events()) {
-      bytes +=
-          EVENT_BYTES
-              + 2L
-                  * (item.event().message().envelope().getSerializedSize()
-                      + item.event().what().getSerializedSize());
+      MessageSummary message = item.event().message();
+      // The events of a message share its envelope.
+      int envelopeBytes = counted.add(message.id()) ? message.envelope().getSerializedSize() : 0;
+      bytes += EVENT_BYTES + 2L * (envelopeBytes + item.event().what().getSerializedSize());
     }
     return new Page(
         read.events(),
         read.events().stream()
             .collect(Collectors.groupingBy(item -> EventSelector.account(item.event()))),
         read.end(),
+        read.gap(),
         newestMillis(read),
         bytes,
         System.nanoTime() + keptNanos);
@@ -225,8 +229,9 @@ final class SharedEventReader implements AutoCloseable {
     pages.add(page);
     window = Optional.of(new Window(start, pages, bytes));
     unannouncedBytes += Math.max(page.bytes(), bytesMax / PAGES_MAX);
-    if (unannouncedBytes > bytesMax / 4) {
-      // Subscriptions without events must pass these pages before they are dropped.
+    if (unannouncedBytes > bytesMax / 4 || page.gap()) {
+      // Subscriptions without events must pass these pages before they are dropped, and find out
+      // whether a gap concerns them.
       unannouncedBytes = 0;
       subscriptions.keySet().forEach(this::wake);
     } else {
@@ -263,6 +268,13 @@ final class SharedEventReader implements AutoCloseable {
   final class Subscription implements AutoCloseable {
     private final Optional<String> account;
     private final boolean limited;
+
+    /**
+     * For an endpoint of an account, a view that skips the events of others without reading them.
+     */
+    private final MessageHistory view;
+
+    private final GapDetector gaps;
     private final Semaphore changes = new Semaphore(0);
     private EventCursor position;
     private long positionMillis;
@@ -275,11 +287,23 @@ final class SharedEventReader implements AutoCloseable {
       this.account = accounts.size() == 1 ? Optional.of(accounts.getFirst()) : ALL;
       this.limited = endpoint.owner().isPresent();
       this.position = position;
+      this.view =
+          endpoint.owner().map(owner -> history.ofAccount(owner.accountId())).orElse(history);
+      // A name also selects the users of trusted clients, whose mail has no account.
+      this.gaps =
+          limited || accounts.isEmpty()
+              ? view.gaps(position)
+              : view.gaps(position, id -> id.isEmpty() || accounts.contains(AccountIds.name(id)));
+    }
+
+    /** See {@link GapDetector#check}. Only the events of the accounts of this endpoint count. */
+    OptionalLong lostUntilMillis(EventCursor after, StreamPage page) {
+      return gaps.check(after, page);
     }
 
     /**
-     * Returns the time of the newest event in the pages so far, including the events of other
-     * accounts; 0 before the first event.
+     * Returns the time of the newest event in the pages so far, which can be one of another
+     * account; 0 before the first event.
      */
     long positionMillis() {
       return positionMillis;
@@ -325,22 +349,28 @@ final class SharedEventReader implements AutoCloseable {
         }
       }
       positionMillis = Math.max(positionMillis, page.millis());
-      return Optional.of(new StreamPage(events, cursor.latest(page.end()), false, false));
+      return Optional.of(new StreamPage(events, cursor.latest(page.end()), page.gap(), false));
     }
 
     private Optional<StreamPage> fromDatabase() throws QueueException, InterruptedException {
-      EventStream stream = own.orElseGet(() -> history.follow(position));
+      EventStream stream = own.orElseGet(() -> view.follow(position));
       own = Optional.of(stream);
       StreamPage page = read(() -> stream.next(PAGE, Duration.ZERO));
       positionMillis = Math.max(positionMillis, newestMillis(page));
       return page.end().equals(position) && !page.gap() ? Optional.empty() : Optional.of(page);
     }
 
+    /** See {@link MessageHistory#between}. */
+    StreamPage between(EventCursor after, EventCursor end)
+        throws QueueException, InterruptedException {
+      return read(() -> view.between(after, end, PAGE));
+    }
+
     /**
      * Reads the database for this endpoint alone. Endpoints of accounts take turns, which limits
      * their load on the node.
      */
-    StreamPage read(PageRead read) throws QueueException, InterruptedException {
+    private StreamPage read(PageRead read) throws QueueException, InterruptedException {
       if (limited) {
         accountReads.acquire();
       }
@@ -374,7 +404,7 @@ final class SharedEventReader implements AutoCloseable {
 
   /** Read of a page from the database. */
   @FunctionalInterface
-  interface PageRead {
+  private interface PageRead {
     StreamPage page() throws QueueException, InterruptedException;
   }
 

@@ -2,6 +2,8 @@ package io.mailraft.feedback.webhook;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.hook.EventFilter;
@@ -9,12 +11,15 @@ import io.mailraft.config.hook.SecretHeaders;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.submit.Upload;
+import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.testkit.cluster.Await;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -36,6 +41,14 @@ class SharedEventReaderTest {
   private final AtomicInteger reads = new AtomicInteger();
 
   private static WebhookConfig endpoint(String... accounts) {
+    return endpoint(Optional.empty(), accounts);
+  }
+
+  private static WebhookConfig ofAccount(String id) {
+    return endpoint(Optional.of(new WebhookConfig.Owner(id, TIMEOUT, 0, 0)), AccountIds.name(id));
+  }
+
+  private static WebhookConfig endpoint(Optional<WebhookConfig.Owner> owner, String... accounts) {
     return new WebhookConfig(
         "w",
         URI.create("https://example.com/"),
@@ -48,7 +61,7 @@ class SharedEventReaderTest {
         List.of(),
         SecretHeaders.NONE,
         List.of(),
-        Optional.empty());
+        owner);
   }
 
   private static List<MessageId> submit(Queue queue, int count) throws Exception {
@@ -112,6 +125,77 @@ class SharedEventReaderTest {
             expect(subscription, last);
           }
           assertThat(reads).hasValue(2 * all.size() + last.size());
+        }
+      }
+    }
+  }
+
+  private static void addEvents(Queue queue, String account, int count) throws Exception {
+    for (int i = 0; i < count; i++) {
+      queue.addClusterEvent(
+          AddClusterEvent.newBuilder()
+              .setKind(ClusterEventKind.LATE_UNSUBSCRIBE)
+              .setAccountId(account)
+              .setText("x".repeat(1_000))
+              .build());
+    }
+  }
+
+  /** Events and gaps that an endpoint gets up to the end of the stream. */
+  private record Received(int events, int gaps) {}
+
+  private static Received read(
+      Queue queue, SharedEventReader reader, WebhookConfig endpoint, EventCursor start)
+      throws Exception {
+    EventCursor end = queue.history().lowestAt(Instant.now().plus(Duration.ofHours(1)));
+    Received received = new Received(0, 0);
+    try (EventBatchReader batches =
+        new EventBatchReader(
+            queue.history(),
+            reader,
+            new EventJson(queue::cluster),
+            endpoint,
+            start,
+            0,
+            Optional.empty())) {
+      WebhookBatch batch;
+      do {
+        batch = batches.next(Duration.ofMillis(100));
+        received =
+            new Received(
+                received.events() + batch.entries().size(),
+                received.gaps() + (batch.lost().isPresent() ? 1 : 0));
+      } while (!batch.end().hasReached(end));
+    }
+    return received;
+  }
+
+  @Test
+  void i15_only_endpoints_that_have_lost_events_get_a_gap(@TempDir Path directory)
+      throws Exception {
+    try (Queue queue = LoneQueue.start(directory, 1, 32 << 10)) {
+      EventCursor start = queue.history().now();
+      addEvents(queue, "small:1", 3);
+      addEvents(queue, "large:1", 50);
+      Await.until(TIMEOUT, "events are deleted", () -> queue.history().deletedUntil().isPresent());
+      // The first reader has the events in memory. With the second, endpoints read the database.
+      for (Duration ahead : List.of(Duration.ZERO, Duration.ofHours(1))) {
+        try (SharedEventReader reader =
+            new SharedEventReader(
+                queue.history(), () -> Instant.now().plus(ahead), reads::addAndGet, 1 << 20)) {
+          reader.start();
+          reads.set(0);
+          assertThat(read(queue, reader, ofAccount("small:1"), start))
+              .isEqualTo(new Received(3, 0));
+          if (ahead.isPositive()) {
+            assertThat(reads).as("the events of others are not read").hasValue(3);
+          }
+          assertThat(read(queue, reader, endpoint("small"), start)).isEqualTo(new Received(3, 0));
+          for (WebhookConfig loser : List.of(ofAccount("large:1"), endpoint("large"), endpoint())) {
+            Received received = read(queue, reader, loser, start);
+            assertThat(received.gaps()).isPositive();
+            assertThat(received.events()).isBetween(20, 52);
+          }
         }
       }
     }

@@ -168,7 +168,7 @@ public final class WebhookCommand extends AdminCommand {
           out.println("The events from " + from + " on are being sent.");
           if (response.getDeletedUntilMillis() > 0) {
             out.println(
-                "Events before "
+                "Some or all events before "
                     + ConsoleText.time(response.getDeletedUntilMillis())
                     + " were deleted.");
           }

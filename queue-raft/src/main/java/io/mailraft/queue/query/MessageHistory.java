@@ -1,6 +1,7 @@
 package io.mailraft.queue.query;
 
 import io.mailraft.api.log.Envelope;
+import io.mailraft.api.stored.StoredEventMark;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.EventPage;
@@ -21,15 +22,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -63,6 +69,12 @@ public final class MessageHistory {
     this.replicas = replicas;
     this.browser = browser;
     this.filter = filter;
+  }
+
+  /** Returns the history of the account with an id, whatever the filter of this view. */
+  public MessageHistory ofAccount(String account) {
+    OwnerFilter own = OwnerFilter.of(account);
+    return new MessageHistory(replicas, browser.withFilter(own), own, origin);
   }
 
   /**
@@ -223,10 +235,15 @@ public final class MessageHistory {
         continue;
       }
       TimelineReader shard = shard(number);
-      Range range = shard.readStream(cursor.of(number), last, remaining);
-      gap |= range.gap();
+      Range range = shard.readStream(cursor.of(number), last, remaining, filter);
       remaining -= range.references().size();
       List<StreamEvent> events = read(shard, range.references());
+      // A timeline can be deleted between the reads of the stream and of its events.
+      gap |=
+          range.gap()
+              || (events.stream().anyMatch(read -> read.event().isEmpty())
+                  && shard.hasGap(after.of(number), filter));
+      Set<MessageId> counted = new HashSet<>();
       for (StreamEvent read : events) {
         MessageId id = read.reference().message();
         cursor = cursor.with(number, read.reference().position());
@@ -243,14 +260,13 @@ public final class MessageHistory {
                       event,
                       seq -> shard.recipient(id, seq));
           items.add(new StreamPage.Item(listed, number, cursor));
+          // The events of a message share its envelope.
           bytes +=
-              listed.message().envelope().getSerializedSize() + listed.what().getSerializedSize();
+              (counted.add(id) ? listed.message().envelope().getSerializedSize() : 0)
+                  + listed.what().getSerializedSize();
           if (bytes >= STREAM_PAGE_BYTES_MAX) {
             return new StreamPage(items, cursor, gap, false);
           }
-        } else if (!id.equals(MessageId.CLUSTER)) {
-          // The timeline was deleted before the row of the event stream.
-          gap = true;
         }
       }
       cursor = cursor.with(number, range.end());
@@ -330,23 +346,40 @@ public final class MessageHistory {
     return cursor;
   }
 
-  /**
-   * Returns the time before which events were deleted from the event stream; empty if none were
-   * deleted.
-   */
+  /** Returns the time from which no event was deleted; empty if none was deleted. */
   public Optional<Instant> deletedUntil() {
+    return lastDeleted(shard -> shard.lastDeleted(filter)).values().stream()
+        .map(StoredEventMark::getMillis)
+        .filter(millis -> millis > 0)
+        .max(Long::compare)
+        .map(millis -> Instant.ofEpochMilli(millis + 1));
+  }
+
+  private Map<Integer, StoredEventMark> lastDeleted(
+      Function<TimelineReader, StoredEventMark> read) {
     return IntStream.range(0, replicas.shards().size())
         .filter(number -> group(number).isReadable())
-        .mapToObj(number -> shard(number).deletedUntilMillis())
-        .flatMapToLong(OptionalLong::stream)
         .boxed()
-        .max(Long::compare)
-        .map(Instant::ofEpochMilli);
+        .collect(Collectors.toMap(number -> number, number -> read.apply(shard(number))));
+  }
+
+  /** Returns a detector for a reader of all events of this view that starts at a cursor. */
+  public GapDetector gaps(EventCursor start) {
+    return new GapDetector(() -> lastDeleted(shard -> shard.lastDeleted(filter)), origin, start);
   }
 
   /**
-   * Returns a page of the events between two cursors. The last page is empty. If this node has not
-   * applied the events yet, this method waits for them.
+   * Returns a detector for a reader that needs only the events of some accounts.
+   *
+   * @param accounts selects ids; the empty id stands for events without an account
+   */
+  public GapDetector gaps(EventCursor start, Predicate<String> accounts) {
+    return new GapDetector(() -> lastDeleted(shard -> shard.lastDeleted(accounts)), origin, start);
+  }
+
+  /**
+   * Returns a page of the events between two cursors. The last page ends where it starts. If this
+   * node has not applied the events yet, this method waits for them.
    *
    * @param after cursor before the first event, or {@link StreamPage#end} of the previous page
    * @param end cursor after the last event

@@ -87,6 +87,11 @@ public final class QueueBrowser {
     this.meter = meter;
   }
 
+  /** Returns a browser like this one with another selection of messages. */
+  QueueBrowser withFilter(OwnerFilter other) {
+    return new QueueBrowser(replicas, clock, other, meter);
+  }
+
   /** Lists of deliveries. */
   public enum State {
     /** Claimed deliveries, then queued ones. */

@@ -9,7 +9,8 @@ import java.util.List;
  *
  * @param events events, those of each shard in log order
  * @param end cursor of the next page
- * @param gap whether events before these were already deleted
+ * @param gap whether events after the start of this page were already deleted. Further pages can
+ *     report the same events; see {@link GapDetector}
  * @param idle whether the page is empty because no log entry was applied before the timeout
  */
 public record StreamPage(List<Item> events, EventCursor end, boolean gap, boolean idle) {

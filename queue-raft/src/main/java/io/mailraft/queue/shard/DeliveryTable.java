@@ -696,11 +696,14 @@ final class DeliveryTable {
     long sendAtMillis = change.getSendAtMillis();
     StoredEvent.Builder event =
         StoredEvent.newBuilder().setReply(change.getReason()).setNextMillis(sendAtMillis);
-    StoredDelivery changed =
-        row.get().toBuilder()
-            .setSendAtMillis(sendAtMillis)
-            .setEvents(addEvent(delivery, row.get(), EventKind.EVENT_RESCHEDULED, event, batch))
-            .build();
+    StoredDelivery.Builder rescheduled = row.get().toBuilder().setSendAtMillis(sendAtMillis);
+    if (rescheduled.getEvents() < TimelineTable.RESCHEDULED_EVENTS_MAX) {
+      rescheduled.setEvents(
+          addEvent(delivery, row.get(), EventKind.EVENT_RESCHEDULED, event, batch));
+    } else {
+      rescheduled.setEventsCut(true);
+    }
+    StoredDelivery changed = rescheduled.build();
     if (sendAtMillis > stampMillis) {
       removeWaiting(delivery, row.get(), batch);
       trackAge(delivery, row.get(), -1);
@@ -784,6 +787,7 @@ final class DeliveryTable {
         .setKind(TimelineTable.kind(end))
         .setPriority(before.getPriority())
         .setZone(before.getZone())
+        .setCut(before.getEventsCut())
         .setNumber(attempts * number);
     byte[] key = ShardKeys.delivery(delivery);
     StoredDelivery after =
@@ -804,7 +808,7 @@ final class DeliveryTable {
             .build();
     byte[] row = after.toByteArray();
     batch.put(ShardKeys.DELIVERY, key, row);
-    timelines.ended(key, row);
+    timelines.ended(key, row, batch);
     if (end == DeliveryState.END_DELIVERED) {
       events.add(new Event.Attempted(after, OutageRecovery.Result.DELIVERED));
     }
@@ -816,7 +820,7 @@ final class DeliveryTable {
     byte[] key = ShardKeys.delivery(delivery);
     byte[] row = ended.toByteArray();
     batch.put(ShardKeys.DELIVERY, key, row);
-    timelines.ended(key, row);
+    timelines.ended(key, row, batch);
   }
 
   /** Returns the host to store with an ended delivery. Most rows do not need it. */
@@ -890,7 +894,7 @@ final class DeliveryTable {
       counts.addTrusted(countedMessage(delivery, batch), before, event, batch);
     }
     if (!isOpen(before.getState())) {
-      timelines.endedChanged(before.getSerializedSize(), row.length);
+      timelines.endedChanged(delivery.message(), before.getSerializedSize(), row.length, batch);
     }
     return true;
   }

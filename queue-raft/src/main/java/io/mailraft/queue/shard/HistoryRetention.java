@@ -2,30 +2,39 @@ package io.mailraft.queue.shard;
 
 import io.mailraft.api.log.ForgetKeys;
 import io.mailraft.api.log.TrimHistory;
+import io.mailraft.api.log.TrimTimelines;
+import io.mailraft.api.stored.StoredAccountHistory;
+import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.queue.shard.row.EventRow;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
-import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
  * Selection of the data of ended messages that the leader of a shard removes: timelines that are
- * too old, the oldest timelines if the history is too large, ids of ended messages, and idempotency
+ * too old, further timelines if the history is too large, ids of ended messages, and idempotency
  * keys. Belongs to one term of a leader and to one thread.
+ *
+ * <p>If the history is too large, only accounts above their {@linkplain FairShare fair share} lose
+ * timelines, the oldest first (I15). Their newest timelines are never removed for their size (I13).
+ * Open messages can fill a share alone, and all other messages of that account would lose their
+ * last events before anyone has read them.
+ *
+ * <p>Events that a reader of the event stream has not received are kept with their timelines, up to
+ * a size of their own, which the accounts share in the same way.
  *
  * <p>Each kind of data has a cursor, which skips the tombstones of removed rows. No row can appear
  * before a cursor: a message ends at the timestamp of its entry, and timestamps never decrease. The
  * timestamp that limits a cursor is read before the scan, so rows that the scan misses are not
  * older.
- *
- * <p>Events that a reader of the event stream has not received are kept with their timelines, up to
- * a size of their own.
- *
- * <p>The newest timelines are never removed for their size (I13). Open messages can fill the
- * history alone, and all other messages would lose their last events before anyone has read them.
  */
 final class HistoryRetention {
   /** Time for which repeated requests are recognized. */
@@ -37,11 +46,11 @@ final class HistoryRetention {
    */
   private static final int ROWS_MAX = 1_000;
 
-  /**
-   * Maximum number of rows if the history is too large. A larger number would remove more than
-   * necessary.
-   */
-  private static final int OVERSIZE_ROWS_MAX = 100;
+  /** Maximum number of ranges of timelines in one record. */
+  private static final int TRIMS_MAX = 100;
+
+  /** Limit of the average rate at which the rows of all accounts are read. */
+  private static final int ACCOUNTS_PER_MILLI = 5;
 
   /** One of the newest deliveries is kept for each of these parts of the size limit. */
   private static final int BYTES_PER_NEWEST = 16 << 10;
@@ -54,20 +63,24 @@ final class HistoryRetention {
   private final ReadView view;
   private final LongSupplier bytes;
   private final ShardSettings settings;
-  private long timelinesFrom;
+
+  /** Selected timelines that may still exist. */
+  private final List<TrimTimelines> selected = new ArrayList<>();
+
+  /** Results of {@link #newestFrom} for accounts above their share. */
+  private final Map<String, Long> newestFrom = new HashMap<>();
+
   private long idsFrom;
+  private long idsAfter;
   private long feedFrom;
+  private long feedAfter;
   private long keysFrom;
   private long keysAfter;
-  private long newestFrom;
+  private long nextSelectionMillis;
   private long nextNewestScanMillis;
-  private Cursors after = new Cursors(0, 0, 0);
-
-  /** Start of the next scans after the record is applied. */
-  private record Cursors(long timelines, long ids, long feed) {}
 
   /**
-   * Range of rows by time.
+   * Range of rows by time or by log index.
    *
    * @param before end of the range, exclusive
    * @param next start of the next scan after the range is removed
@@ -86,74 +99,128 @@ final class HistoryRetention {
 
   /** Returns the next record; empty if there is nothing to remove. */
   Optional<TrimHistory> next(long nowMillis, long stampMillis) {
-    boolean oversize = bytes.getAsLong() > settings.timelineBytesMax().getAsLong();
     Optional<UnreadEvents> unread = settings.unread().get();
     long firstUnread =
         unread.map(events -> millisAt(events.after().index())).orElse(Long.MAX_VALUE);
-    long unreadBytesMax = unread.map(UnreadEvents::bytesMax).orElse(0L);
     long old = Math.min(nowMillis - settings.keepTimeline().toMillis(), firstUnread);
-    Range timelines =
-        !oversize
-            ? timelines(old, stampMillis, ROWS_MAX)
-            : timelines(
-                Math.max(
-                    old,
-                    Math.min(
-                        newestFrom(nowMillis),
-                        bytes.getAsLong() > unreadBytesMax ? Long.MAX_VALUE : firstUnread)),
-                stampMillis,
-                OVERSIZE_ROWS_MAX);
+    List<TrimTimelines> timelines = nextSelected();
+    if (timelines.isEmpty() && nowMillis >= nextSelectionMillis) {
+      select(nowMillis, old, firstUnread, unread.map(UnreadEvents::bytesMax).orElse(0L));
+      timelines = nextSelected();
+    }
     long idsBefore = nowMillis - settings.rememberEnded().toMillis();
     Range ids = rows(ShardKeys.ENDED_EXPIRY, idsFrom, idsBefore, stampMillis);
-    // A message has several rows in the event stream. The stream must be trimmed at the same pace
-    // as the timelines.
-    long feedOld = oversize && timelines.any() ? Math.max(old, timelines.before()) : old;
-    long feedBefore = feedBefore(feedOld);
-    after = new Cursors(timelines.next(), ids.next(), feedBefore);
-    if (!timelines.any() && !ids.any() && feedBefore == feedFrom) {
+    idsAfter = ids.next();
+    Range feed = feed(old);
+    feedAfter = feed.next();
+    if (timelines.isEmpty() && !ids.any() && !feed.any()) {
       done();
       return Optional.empty();
     }
     return Optional.of(
         TrimHistory.newBuilder()
-            .setTimelinesFromMillis(timelinesFrom)
-            .setTimelinesBeforeMillis(timelines.before())
+            .addAllTimelines(timelines)
             .setIdsFromMillis(idsFrom)
             .setIdsBeforeMillis(Math.max(0, idsBefore))
             .setFeedFromIndex(feedFrom)
-            .setFeedBeforeIndex(feedBefore)
+            .setFeedBeforeIndex(feed.before())
             .setLimit(ROWS_MAX)
             .build());
   }
 
-  /** Returns the time from which ended messages are kept, however large the history is. */
-  private long newestFrom(long nowMillis) {
+  /** Returns the first selected timelines that still exist. */
+  private List<TrimTimelines> nextSelected() {
+    List<TrimTimelines> next = new ArrayList<>();
+    StoredHistory total = HistoryTotals.read(view);
+    for (var trims = selected.iterator(); trims.hasNext() && next.size() < TRIMS_MAX; ) {
+      TrimTimelines trim = trims.next();
+      if (changes(trim, HistoryTotals.read(view, trim.getAccount()), total)) {
+        next.add(trim);
+      } else {
+        trims.remove();
+      }
+    }
+    return next;
+  }
+
+  private static boolean changes(
+      TrimTimelines trim, StoredAccountHistory account, StoredHistory total) {
+    return account.getEnded() > 0
+        ? account.getOldestMillis() < trim.getBeforeMillis()
+            && account.getBytes() > trim.getKeptBytes()
+        : account.hasDeleted() && HistoryTotals.isUnused(account, total);
+  }
+
+  /**
+   * Selects the timelines that are too old, or above the share of their account.
+   *
+   * @param old time before which all timelines are removed
+   * @param firstUnread time from which timelines are kept up to {@code unreadBytesMax}
+   */
+  private void select(long nowMillis, long old, long firstUnread, long unreadBytesMax) {
     if (nowMillis >= nextNewestScanMillis) {
       nextNewestScanMillis = nowMillis + NEWEST_SCAN_INTERVAL.toMillis();
-      long[] left = {
-        Math.min(settings.timelineBytesMax().getAsLong() / BYTES_PER_NEWEST, NEWEST_MAX)
-      };
+      newestFrom.clear();
+    }
+    Map<String, StoredAccountHistory> accounts = new LinkedHashMap<>();
+    long totalBytes = bytes.getAsLong();
+    HistoryTotals.scan(view, accounts::put);
+    nextSelectionMillis = nowMillis + accounts.size() / ACCOUNTS_PER_MILLI;
+    StoredHistory total = HistoryTotals.read(view);
+    long[] sizes = accounts.values().stream().mapToLong(StoredAccountHistory::getBytes).toArray();
+    long bytesMax = settings.timelineBytesMax().getAsLong();
+    FairShare share = FairShare.of(sizes, totalBytes, bytesMax);
+    FairShare unreadShare = FairShare.of(sizes, totalBytes, Math.max(bytesMax, unreadBytesMax));
+    long newest =
+        Math.round(
+            share.fraction() * Math.min(Math.floorDiv(bytesMax, BYTES_PER_NEWEST), NEWEST_MAX));
+    accounts.forEach(
+        (account, history) -> {
+          List<TrimTimelines> trims = new ArrayList<>(List.of(trim(account, old, 0)));
+          if (history.getBytes() > share.bytes()) {
+            long before =
+                newestFrom.computeIfAbsent(account, _ -> newestFrom(account, history, newest));
+            trims.add(trim(account, Math.min(before, firstUnread), share.bytes()));
+            if (before > firstUnread) {
+              trims.add(trim(account, before, unreadShare.bytes()));
+            }
+          }
+          trims.stream().filter(trim -> changes(trim, history, total)).forEach(selected::add);
+        });
+  }
+
+  private static TrimTimelines trim(String account, long beforeMillis, long keptBytes) {
+    return TrimTimelines.newBuilder()
+        .setAccount(account)
+        .setBeforeMillis(Math.max(0, beforeMillis))
+        .setKeptBytes(keptBytes)
+        .build();
+  }
+
+  /** Returns the time from which an account has at most a number of ended deliveries. */
+  private long newestFrom(String account, StoredAccountHistory history, long deliveries) {
+    long[] left = {deliveries};
+    long[] from = {0};
+    if (history.getEnded() > 0) {
       view.scanDown(
           ShardKeys.TIMELINE_EXPIRY,
-          ShardKeys.millis(timelinesFrom),
-          ShardKeys.millis(-1),
+          ShardKeys.expiry(account, history.getOldestMillis(), ShardKeys.NONE),
+          ShardKeys.expiry(account, -1, ShardKeys.NONE),
           (key, value) -> {
-            left[0] -= Math.max(1, ShardKeys.number(value));
+            left[0] -= ShardKeys.number(value);
             if (left[0] < 0) {
-              newestFrom = ShardKeys.firstMillis(key) + 1;
+              from[0] = ShardKeys.expiryMillis(key) + 1;
             }
             return left[0] >= 0;
           });
     }
-    return newestFrom;
+    return from[0];
   }
 
   /** Called after the record of the last {@link #next} was applied. */
   void done() {
-    // A message with more events than one record can remove still exists.
-    timelinesFrom = firstTimeline(timelinesFrom, after.timelines());
-    idsFrom = after.ids();
-    feedFrom = after.feed();
+    idsFrom = idsAfter;
+    feedFrom = feedAfter;
   }
 
   /** Returns the time of the first event at or after a log index; the largest number if none. */
@@ -168,39 +235,6 @@ final class HistoryRetention {
           return false;
         });
     return millis[0];
-  }
-
-  private Range timelines(long beforeMillis, long stampMillis, int rowsMax) {
-    long end = Math.max(timelinesFrom, beforeMillis);
-    long[] last = {-1};
-    int[] rows = {0};
-    view.scan(
-        ShardKeys.TIMELINE_EXPIRY,
-        ShardKeys.millis(timelinesFrom),
-        ShardKeys.millis(end),
-        (key, value) -> {
-          last[0] = ShardKeys.firstMillis(key);
-          rows[0] += Math.max(1, ShardKeys.number(value));
-          return rows[0] < rowsMax;
-        });
-    return range(timelinesFrom, end, last[0], rows[0] >= rowsMax, stampMillis);
-  }
-
-  /**
-   * Returns the time at which the first message with a timeline ended, or {@code before} if there
-   * is none before that time.
-   */
-  private long firstTimeline(long from, long before) {
-    long[] first = {before};
-    view.scan(
-        ShardKeys.TIMELINE_EXPIRY,
-        ShardKeys.millis(from),
-        ShardKeys.millis(before),
-        (key, value) -> {
-          first[0] = ShardKeys.firstMillis(key);
-          return false;
-        });
-    return first[0];
   }
 
   /** Returns the next record for idempotency keys; empty if there is nothing to remove. */
@@ -254,7 +288,8 @@ final class HistoryRetention {
     return new Range(before, Math.max(from, Math.min(removedUntil, stampMillis)), true);
   }
 
-  private long feedBefore(long beforeMillis) {
+  /** Returns the log indexes of the rows of the event stream before a time. */
+  private Range feed(long beforeMillis) {
     long[] before = {feedFrom};
     int[] rows = {0};
     view.scan(
@@ -262,12 +297,10 @@ final class HistoryRetention {
         ShardKeys.millis(feedFrom),
         ShardKeys.millis(-1),
         (key, value) -> {
-          if (EventRow.stampMillis(value) >= beforeMillis) {
-            return false;
-          }
-          before[0] = ByteBuffer.wrap(key).getLong() + 1;
-          return ++rows[0] < ROWS_MAX;
+          boolean isOld = EventRow.stampMillis(value) < beforeMillis;
+          before[0] = ShardKeys.firstMillis(key) + (isOld ? 1 : 0);
+          return isOld && ++rows[0] < ROWS_MAX;
         });
-    return before[0];
+    return new Range(before[0], before[0], rows[0] > 0);
   }
 }

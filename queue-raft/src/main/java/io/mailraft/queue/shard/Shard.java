@@ -492,7 +492,8 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
    */
   public static Record eventsLostBefore(long index) {
     return Record.newBuilder()
-        .setTrimHistory(TrimHistory.newBuilder().setFeedBeforeIndex(index).setLimit(1))
+        .setTrimHistory(
+            TrimHistory.newBuilder().setFeedBeforeIndex(index).setFeedLost(true).setLimit(1))
         .build();
   }
 

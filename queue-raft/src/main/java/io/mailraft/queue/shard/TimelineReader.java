@@ -1,11 +1,15 @@
 package io.mailraft.queue.shard;
 
+import com.google.common.collect.Comparators;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.api.stored.StoredEventMark;
+import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.EventRow;
@@ -19,13 +23,17 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Reader of the timelines, the event stream and the search index of one shard, for the API and the
  * command line. Reads only; each call reads a bounded number of rows.
  */
 public final class TimelineReader {
+  /** Events of other accounts that a read of the stream skips, for each event of its limit. */
+  private static final int SKIPPED_PER_EVENT = 32;
+
   private final ReadView view;
 
   /** Creates a reader of the state that a group has applied. */
@@ -47,6 +55,11 @@ public final class TimelineReader {
     /** Position after all events. */
     public static final Position END = new Position(Long.MAX_VALUE - 1, Integer.MAX_VALUE - 1);
 
+    /** Returns a stored position; {@link #START} if it is not set. */
+    public static Position of(StoredEventMark mark) {
+      return mark.getIndex() == 0 ? START : new Position(mark.getIndex(), mark.getOrdinal());
+    }
+
     @Override
     public int compareTo(Position other) {
       int byIndex = Long.compare(index, other.index);
@@ -62,7 +75,7 @@ public final class TimelineReader {
    *
    * @param references positions and messages of the events
    * @param end start of the next range
-   * @param gap whether events between the requested start and the first returned event were removed
+   * @param gap whether events after the requested start were removed, in this range or later
    */
   public record Range(List<EventRef> references, Position end, boolean gap) {}
 
@@ -221,33 +234,81 @@ public final class TimelineReader {
    * @param after position after which the range starts
    * @param last position of the last event that the range can contain
    * @param limit maximum number of events
+   * @param filter events that the caller needs; the range can contain a few others
    */
-  public Range readStream(Position after, Position last, int limit) {
+  public Range readStream(Position after, Position last, int limit, OwnerFilter filter) {
+    StoredHistory history = HistoryTotals.read(view);
+    Position begin = Comparators.max(after, new Position(history.getFeedStart(), -1));
+    short accountHash = EventRow.hash(filter.owner().orElse(""));
     List<EventRef> references = new ArrayList<>();
-    Position start = streamStart();
-    Position begin = after.compareTo(start) < 0 ? start : after;
     Position[] end = {begin};
+    long[] skippable = {(long) limit * SKIPPED_PER_EVENT};
+    BooleanSupplier hasRoom = () -> references.size() < limit && skippable[0] > 0;
     view.scan(
         ShardKeys.EVENT_STREAM,
-        ShardKeys.millis(begin.index()),
+        EventRow.key(begin.index(), Math.max(0, begin.ordinal())),
         ShardKeys.millis(last.index() + 1),
         (key, value) -> {
-          long index = ShardKeys.firstMillis(key);
-          int from = index == begin.index() ? (int) Math.min(1L + begin.ordinal(), 1 << 30) : 0;
-          int size =
-              index == last.index()
-                  ? Math.min(last.ordinal() + 1, EventRow.size(value))
-                  : EventRow.size(value);
-          for (int i = from; i < size && references.size() < limit; i++) {
-            end[0] = new Position(index, i);
-            references.add(new EventRef(EventRow.id(value, i), end[0]));
+          EventRow row = EventRow.parse(key, value);
+          for (EventRow.Reference event : row.references()) {
+            Position position = new Position(row.index(), event.ordinal());
+            if (position.compareTo(begin) > 0
+                && position.compareTo(last) <= 0
+                && hasRoom.getAsBoolean()) {
+              end[0] = position;
+              if (filter.all() || event.accountHash() == accountHash) {
+                references.add(new EventRef(event.message(), position));
+              } else {
+                skippable[0]--;
+              }
+            }
           }
-          return references.size() < limit;
+          return hasRoom.getAsBoolean();
         });
-    // Read the start again, because rows may have been removed before the scan reached them. A
-    // client that starts from the beginning misses nothing that is still stored.
-    boolean gap = after.compareTo(Position.START) > 0 && after.compareTo(streamStart()) < 0;
-    return new Range(references, end[0], gap);
+    if (hasRoom.getAsBoolean()) {
+      // The last events can be deleted ones. A reader must pass them, or its gap would never end.
+      end[0] = Comparators.max(end[0], Comparators.min(last, Position.of(history.getDeleted())));
+    }
+    return new Range(references, end[0], hasGap(after, filter));
+  }
+
+  /**
+   * Returns whether events after a position were deleted. Call it after the read of the events. A
+   * client that starts from the beginning misses nothing that is still stored.
+   */
+  public boolean hasGap(Position after, OwnerFilter filter) {
+    return after.compareTo(Position.START) > 0
+        && after.compareTo(Position.of(lastDeleted(filter))) < 0;
+  }
+
+  /**
+   * Returns the newest deleted event of the owners that a filter selects. Events that left the
+   * stream because of their age count for all owners.
+   */
+  public StoredEventMark lastDeleted(OwnerFilter filter) {
+    if (filter.all()) {
+      return HistoryTotals.read(view).getDeleted();
+    }
+    // In this order, because the row of an account is removed when the totals cover it.
+    StoredEventMark own = HistoryTotals.read(view, filter.owner().orElse("")).getDeleted();
+    return HistoryTotals.later(own, HistoryTotals.read(view).getFeedDeleted());
+  }
+
+  /**
+   * Like {@link #lastDeleted(OwnerFilter)}, but reads the rows of all accounts.
+   *
+   * @param accounts selects ids; the empty id stands for events without an account
+   */
+  public StoredEventMark lastDeleted(Predicate<String> accounts) {
+    StoredEventMark[] last = {StoredEventMark.getDefaultInstance()};
+    HistoryTotals.scan(
+        view,
+        (account, history) -> {
+          if (accounts.test(account)) {
+            last[0] = HistoryTotals.later(last[0], history.getDeleted());
+          }
+        });
+    return HistoryTotals.later(last[0], HistoryTotals.read(view).getFeedDeleted());
   }
 
   /** Returns the position of the last event before a log index, or else the start of the stream. */
@@ -258,7 +319,8 @@ public final class TimelineReader {
         ShardKeys.millis(Math.min(last[0].index(), index)),
         ShardKeys.millis(index),
         (key, value) -> {
-          last[0] = new Position(ShardKeys.firstMillis(key), EventRow.size(value) - 1);
+          EventRow row = EventRow.parse(key, value);
+          last[0] = new Position(row.index(), row.references().getLast().ordinal());
           return false;
         });
     return last[0];
@@ -302,30 +364,9 @@ public final class TimelineReader {
     return Optional.of(new Position(low, -1));
   }
 
-  /**
-   * Returns the time of the first event that the stream still contains; empty if no event was
-   * deleted, or if there is none.
-   */
-  public OptionalLong deletedUntilMillis() {
-    long[] first = {-1};
-    if (streamStart().index() > 0) {
-      view.scan(
-          ShardKeys.EVENT_STREAM,
-          ShardKeys.millis(streamStart().index()),
-          ShardKeys.millis(-1),
-          (key, value) -> {
-            first[0] = EventRow.stampMillis(value);
-            return false;
-          });
-    }
-    return first[0] < 0 ? OptionalLong.empty() : OptionalLong.of(first[0]);
-  }
-
   /** Returns the position before the first event that the stream still contains. */
   private Position streamStart() {
-    return view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
-        .map(row -> new Position(TimelineTable.parseHistory(row).getFeedStart(), -1))
-        .orElse(Position.START);
+    return new Position(HistoryTotals.read(view).getFeedStart(), -1);
   }
 
   /**

@@ -5,27 +5,30 @@ import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.Outcome;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.api.log.TrimHistory;
+import io.mailraft.api.log.TrimTimelines;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
+import io.mailraft.api.stored.StoredAccountHistory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
-import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.Rows;
+import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
-import io.mailraft.queue.shard.row.EventRow;
 import io.mailraft.queue.shard.row.SearchRow;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -35,13 +38,13 @@ import java.util.Optional;
  * of a message is therefore a contiguous range of rows, and writes only append. The acceptance of a
  * message has no event row, because the row of the message contains its data.
  *
- * <p>Each log entry with events has one more row, which lists the messages of these events in
- * order. These rows are the event stream. The search index maps the hash of a sender, recipient or
- * tag to messages.
+ * <p>The {@linkplain EventStreamTable event stream} lists the events in the order of the log. The
+ * search index maps the hash of a sender, recipient or tag to messages.
  *
- * <p>The size of all these rows is counted exactly. They are removed together with their message
- * when the leader proposes it, in the order in which messages ended. The apply thread owns this
- * object; any thread can call {@link #bytes}.
+ * <p>The size of all these rows is {@linkplain HistoryTotals counted} exactly, for each account.
+ * They are removed together with their message when the leader proposes it, in the order in which
+ * the messages of an account ended. The apply thread owns this object; any thread can call {@link
+ * #bytes}.
  */
 final class TimelineTable {
   /**
@@ -50,53 +53,59 @@ final class TimelineTable {
    */
   static final int EVENTS_MAX = 1_000;
 
-  private final List<MessageId> feed = new ArrayList<>();
+  /**
+   * Number of events of a delivery from which a new time of its first attempt adds no event.
+   * Accounts can repeat this change at will (I13).
+   */
+  static final int RESCHEDULED_EVENTS_MAX = 20;
+
+  private final HistoryTotals totals = new HistoryTotals();
+  private final EventStreamTable stream = new EventStreamTable(totals);
+
+  /** Accounts of the messages whose history the current entry has changed. */
+  private final Map<MessageId, String> accounts = new HashMap<>();
+
   private AppliedPosition at = AppliedPosition.START;
-  private boolean changed;
-  private volatile long bytes;
-  private long feedStart;
 
   /** Key of the last removed event, while the events of a message are being removed. */
   private Optional<byte[]> lastDropped = Optional.empty();
 
   void load(ReadView view) {
-    feed.clear();
-    changed = false;
     lastDropped = Optional.empty();
-    StoredHistory row =
-        view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
-            .map(TimelineTable::parseHistory)
-            .orElseGet(StoredHistory::getDefaultInstance);
-    bytes = row.getBytes();
-    feedStart = row.getFeedStart();
+    totals.load(view);
   }
 
   /** Returns the size of all rows of timelines, search index and event stream. */
   long bytes() {
-    return bytes;
+    return totals.bytes();
   }
 
   /** Starts a log entry. */
   void begin(AppliedPosition entry) {
     at = entry;
-    feed.clear();
+    accounts.clear();
+    stream.begin();
   }
 
-  /** Writes the row of the event stream and the totals at the end of an entry. */
+  /** Writes the rows of the event stream and the totals at the end of an entry. */
   void write(Batch batch) {
-    if (!feed.isEmpty()) {
-      byte[] value = EventRow.of(at.stampMillis(), feed);
-      batch.put(ShardKeys.EVENT_STREAM, ShardKeys.millis(at.index()), value);
-      count(Long.BYTES + value.length);
-      feed.clear();
-    }
-    if (changed) {
-      changed = false;
-      batch.put(
-          ShardKeys.SHARD_STATE,
-          ShardKeys.HISTORY_TOTALS,
-          StoredHistory.newBuilder().setBytes(bytes).setFeedStart(feedStart).build().toByteArray());
-    }
+    stream.write(at, batch);
+    totals.write(batch);
+  }
+
+  /** Returns the id of the account for which a message counts; empty if there is none. */
+  static String account(StoredMessage message) {
+    return MessageOwner.of(message.getEnvelope()).orElse("");
+  }
+
+  private String account(MessageId id, Batch batch) {
+    return accounts.computeIfAbsent(
+        id,
+        _ ->
+            account(
+                MessageTable.find(id, batch)
+                    .or(() -> findEnded(id, batch))
+                    .orElseThrow(() -> new ApplyException("missing row of message " + id))));
   }
 
   /**
@@ -105,16 +114,17 @@ final class TimelineTable {
    */
   StoredMessage accepted(
       MessageId id, StoredMessage message, List<StoredDelivery> deliveries, Batch batch) {
+    String account = account(message);
+    accounts.put(id, account);
     StoredMessage positioned =
         message.toBuilder()
             .setIndex(at.index())
-            .setOrdinal(feed.size())
+            .setOrdinal(stream.add(id, account))
             .setStampMillis(at.stampMillis())
             .build();
-    feed.add(id);
     for (byte[] key : SearchRow.keys(id, message, deliveries)) {
       batch.put(ShardKeys.SEARCH_INDEX, key, ShardKeys.NONE);
-      count(key.length);
+      totals.count(account, key.length, batch);
     }
     return positioned;
   }
@@ -130,77 +140,51 @@ final class TimelineTable {
     if (before >= EVENTS_MAX && !last) {
       return before;
     }
-    byte[] key = ShardKeys.event(delivery.message(), at.index(), feed.size());
-    byte[] value =
-        event
-            .setSeq(delivery.seq())
-            .setStampMillis(at.stampMillis())
-            .setCut(before >= EVENTS_MAX)
-            .build()
-            .toByteArray();
-    feed.add(delivery.message());
-    batch.put(ShardKeys.EVENT, key, value);
-    count((long) key.length + value.length);
+    event.setSeq(delivery.seq()).setCut(event.getCut() || before >= EVENTS_MAX);
+    append(delivery.message(), event, batch);
     return before + 1;
   }
 
-  /**
-   * Adds an event without a message. Its row is deleted together with the row of the event stream.
-   */
-  void addClusterEvent(AddClusterEvent added, Batch batch) {
-    byte[] key = ShardKeys.event(MessageId.CLUSTER, at.index(), feed.size());
-    byte[] value =
-        StoredEvent.newBuilder()
-            .setKind(EventKind.EVENT_CLUSTER)
-            .setStampMillis(at.stampMillis())
-            .setCluster(added)
-            .build()
-            .toByteArray();
-    feed.add(MessageId.CLUSTER);
+  private void append(MessageId id, StoredEvent.Builder event, Batch batch) {
+    var _ = append(id, account(id, batch), event, batch);
+  }
+
+  /** Writes the row of an event, and returns its key. */
+  private byte[] append(MessageId id, String account, StoredEvent.Builder event, Batch batch) {
+    byte[] key = ShardKeys.event(id, at.index(), stream.add(id, account));
+    byte[] value = event.setStampMillis(at.stampMillis()).build().toByteArray();
     batch.put(ShardKeys.EVENT, key, value);
-    count((long) key.length + value.length);
+    totals.count(account, (long) key.length + value.length, batch);
+    return key;
+  }
+
+  /** Adds an event without a message. It is kept like the timeline of a message that ends now. */
+  void addClusterEvent(AddClusterEvent added, Batch batch) {
+    StoredEvent.Builder event =
+        StoredEvent.newBuilder().setKind(EventKind.EVENT_CLUSTER).setCluster(added);
+    byte[] key = append(MessageId.CLUSTER, added.getAccountId(), event, batch);
+    addExpiry(added.getAccountId(), at.stampMillis(), key, 1, batch);
   }
 
   /** Adds the event that a notification about a message was queued. */
   void notified(MessageId id, MessageId notification, NotificationKind kind, Batch batch) {
-    byte[] key = ShardKeys.event(id, at.index(), feed.size());
-    byte[] value =
+    append(
+        id,
         StoredEvent.newBuilder()
             .setKind(EventKind.EVENT_NOTIFIED)
-            .setStampMillis(at.stampMillis())
             .setNotification(notification.toByteString())
-            .setNotificationKind(kind)
-            .build()
-            .toByteArray();
-    feed.add(id);
-    batch.put(ShardKeys.EVENT, key, value);
-    count((long) key.length + value.length);
-  }
-
-  /** Deletes the events without a message that a row of the event stream contains. */
-  private void dropClusterEvents(long index, byte[] row, Batch batch) {
-    for (int i = 0; i < EventRow.size(row); i++) {
-      if (EventRow.id(row, i).equals(MessageId.CLUSTER)) {
-        byte[] key = ShardKeys.event(MessageId.CLUSTER, index, i);
-        batch
-            .get(ShardKeys.EVENT, key)
-            .ifPresent(
-                event -> {
-                  batch.delete(ShardKeys.EVENT, key);
-                  count(-((long) key.length + event.length));
-                });
-      }
-    }
+            .setNotificationKind(kind),
+        batch);
   }
 
   /** Adds the row of an ended delivery to the size of the history. */
-  void ended(byte[] key, byte[] row) {
-    count((long) key.length + row.length);
+  void ended(byte[] key, byte[] row, Batch batch) {
+    endedChanged(ShardKeys.lastDelivery(key).message(), 0, (long) key.length + row.length, batch);
   }
 
   /** Adjusts the size of the history after a change of the row of an ended delivery. */
-  void endedChanged(long bytesBefore, long bytesAfter) {
-    count(bytesAfter - bytesBefore);
+  void endedChanged(MessageId id, long bytesBefore, long bytesAfter, Batch batch) {
+    totals.count(account(id, batch), bytesAfter - bytesBefore, batch);
   }
 
   static EventKind kind(ReportKind report) {
@@ -250,56 +234,122 @@ final class TimelineTable {
     byte[] key = ShardKeys.message(id);
     byte[] row = EndedRow.of(message, stampMillis).toByteArray();
     batch.put(ShardKeys.ENDED_MESSAGE, key, row);
-    byte[] expiry = ShardKeys.timed(stampMillis, id);
-    byte[] recipients = ShardKeys.number(message.getRecipients());
-    batch.put(ShardKeys.TIMELINE_EXPIRY, expiry, recipients);
-    count((long) key.length + row.length + expiry.length + recipients.length);
+    String account = account(message);
+    totals.count(account, (long) key.length + row.length, batch);
+    addExpiry(account, stampMillis, key, message.getRecipients(), batch);
+  }
+
+  private void addExpiry(String account, long millis, byte[] row, int recipients, Batch batch) {
+    byte[] key = ShardKeys.expiry(account, millis, row);
+    batch.put(ShardKeys.TIMELINE_EXPIRY, key, ShardKeys.number(recipients));
+    totals.count(account, (long) key.length + Integer.BYTES, batch);
+    StoredAccountHistory.Builder history = totals.account(account, batch);
+    if (history.getEnded() == 0) {
+      history.setOldestMillis(millis);
+    }
+    history.setEnded(history.getEnded() + 1);
   }
 
   /** Removes the history that the leader selected. Returns the number of removed rows. */
   int trim(TrimHistory record, Batch batch) {
-    int limit = record.getLimit();
-    return dropTimelines(
-            record.getTimelinesFromMillis(),
-            record.getTimelinesBeforeMillis(),
-            record.getIdsBeforeMillis(),
-            limit,
-            batch)
-        + forgetIds(record.getIdsFromMillis(), record.getIdsBeforeMillis(), limit, batch)
-        + trimFeed(record.getFeedFromIndex(), record.getFeedBeforeIndex(), limit, batch);
+    // The stream is first, so that the rows that it removes are not rewritten for their events.
+    int rows = stream.trim(record, batch);
+    Budget budget = new Budget(record.getLimit());
+    for (TrimTimelines timelines : record.getTimelinesList()) {
+      dropTimelines(timelines, record.getIdsBeforeMillis(), budget, batch);
+    }
+    return rows
+        + budget.rows()
+        + forgetIds(
+            record.getIdsFromMillis(), record.getIdsBeforeMillis(), record.getLimit(), batch);
   }
 
-  private int dropTimelines(
-      long fromMillis, long beforeMillis, long idsBeforeMillis, int limit, Batch batch) {
-    List<byte[]> keys = new ArrayList<>();
-    int[] weight = {0};
+  /** Rows of timelines that one record has removed, and their limit. */
+  private static final class Budget {
+    private final int limit;
+    private int events;
+    private int recipients;
+
+    Budget(int limit) {
+      this.limit = limit;
+    }
+
+    boolean isUsedUp() {
+      return events >= limit || recipients >= limit;
+    }
+
+    int rows() {
+      return events + recipients;
+    }
+  }
+
+  private void dropTimelines(TrimTimelines trim, long idsBeforeMillis, Budget budget, Batch batch) {
+    String account = trim.getAccount();
+    StoredAccountHistory.Builder history = totals.account(account, batch);
+    if (history.getEnded() == 0 || budget.isUsedUp()) {
+      return;
+    }
+    byte[] from = ShardKeys.expiry(account, history.getOldestMillis(), ShardKeys.NONE);
+    // Scans do not see the changes of this entry. If the scan removes all rows, only those remain.
+    history.setOldestMillis(at.stampMillis());
     batch.scan(
         ShardKeys.TIMELINE_EXPIRY,
-        ShardKeys.millis(fromMillis),
-        ShardKeys.millis(beforeMillis),
-        (key, value) -> {
-          keys.add(key);
-          weight[0] += Math.max(1, ShardKeys.number(value));
-          return weight[0] < limit;
+        from,
+        ShardKeys.expiry(account, -1, ShardKeys.NONE),
+        (key, recipients) -> {
+          if (batch.get(ShardKeys.TIMELINE_EXPIRY, key).isEmpty()) {
+            return true;
+          }
+          long millis = ShardKeys.expiryMillis(key);
+          if (millis >= trim.getBeforeMillis()
+              || history.getBytes() <= trim.getKeptBytes()
+              || budget.isUsedUp()
+              || !drop(account, ShardKeys.expiryRow(key), idsBeforeMillis, budget, batch)) {
+            history.setOldestMillis(millis);
+            return false;
+          }
+          batch.delete(ShardKeys.TIMELINE_EXPIRY, key);
+          totals.count(account, -((long) key.length + recipients.length), batch);
+          history.setEnded(history.getEnded() - 1);
+          budget.recipients += ShardKeys.number(recipients);
+          return history.getEnded() > 0;
         });
-    int dropped = 0;
-    int events = 0;
-    for (byte[] key : keys) {
-      // An earlier record in the same entry may have removed the row. Scans do not see changes of
-      // the current batch.
-      if (batch.get(ShardKeys.TIMELINE_EXPIRY, key).isEmpty()) {
-        continue;
-      }
-      events += dropEvents(ShardKeys.lastMessage(key), limit - events, batch);
-      if (events >= limit) {
-        // A message with many recipients and many attempts can have millions of events. The next
-        // record continues with it.
-        break;
-      }
-      drop(key, ShardKeys.firstMillis(key) < idsBeforeMillis, batch);
-      dropped++;
+  }
+
+  /**
+   * Removes a timeline or a cluster event. Returns false if a later record must continue with it.
+   *
+   * @param key key of the message or of the cluster event
+   */
+  private boolean drop(
+      String account, byte[] key, long idsBeforeMillis, Budget budget, Batch batch) {
+    if (key.length > MessageId.BYTES) {
+      budget.events += dropEvent(account, MessageId.CLUSTER, key, batch);
+      return true;
     }
-    return dropped + events;
+    MessageId id = ShardKeys.lastMessage(key);
+    if (accounts.containsKey(id)) {
+      return false; // A scan would miss the report that this entry has added.
+    }
+    budget.events += dropEvents(account, id, budget.limit - budget.events, batch);
+    if (budget.isUsedUp()) {
+      return false; // A message with many recipients and many attempts can have millions of events.
+    }
+    dropMessage(account, id, idsBeforeMillis, batch);
+    return true;
+  }
+
+  /** Removes an event, unless an earlier record of this entry has. Returns 1 or 0. */
+  private int dropEvent(String account, MessageId id, byte[] key, Batch batch) {
+    Optional<byte[]> row = batch.get(ShardKeys.EVENT, key);
+    if (row.isEmpty()) {
+      return 0;
+    }
+    batch.delete(ShardKeys.EVENT, key);
+    totals.count(account, -((long) key.length + row.get().length), batch);
+    Position position = new Position(ShardKeys.eventIndex(key), ShardKeys.eventOrdinal(key));
+    stream.remove(account, position, parse(id, row.get()).getStampMillis(), batch);
+    return 1;
   }
 
   /**
@@ -307,7 +357,7 @@ final class TimelineTable {
    * next call continues at the last removed key. Otherwise each record would scan the tombstones of
    * the records before it.
    */
-  private int dropEvents(MessageId id, int limit, Batch batch) {
+  private int dropEvents(String account, MessageId id, int limit, Batch batch) {
     byte[] first = ShardKeys.eventFirst(id);
     byte[] end = ShardKeys.eventEnd(id);
     byte[] from =
@@ -320,27 +370,23 @@ final class TimelineTable {
         ShardKeys.EVENT,
         from,
         end,
-        (event, value) -> {
+        (event, _) -> {
           lastDropped = Optional.of(event);
-          if (batch.get(ShardKeys.EVENT, event).isPresent()) {
-            batch.delete(ShardKeys.EVENT, event);
-            count(-((long) event.length + value.length));
-            dropped[0]++;
-          }
+          dropped[0] += dropEvent(account, id, event, batch);
           return dropped[0] < limit;
         });
     return dropped[0];
   }
 
   /** Removes all rows of an ended message except its events. */
-  private void drop(byte[] expiry, boolean dropId, Batch batch) {
-    MessageId id = ShardKeys.lastMessage(expiry);
+  private void dropMessage(String account, MessageId id, long idsBeforeMillis, Batch batch) {
     byte[] key = ShardKeys.message(id);
     byte[] row =
         batch
             .get(ShardKeys.ENDED_MESSAGE, key)
             .orElseThrow(() -> new ApplyException("missing row of ended message " + id));
     StoredMessage message = EndedRow.parse(id, row);
+    long bytes = (long) key.length + row.length;
     List<StoredDelivery> deliveries = new ArrayList<>();
     for (int seq = 1; seq <= message.getRecipients(); seq++) {
       DeliveryId delivery = new DeliveryId(id, seq);
@@ -350,17 +396,18 @@ final class TimelineTable {
               .orElseThrow(() -> new ApplyException("missing row of delivery " + delivery));
       deliveries.add(found);
       batch.delete(ShardKeys.DELIVERY, deliveryKey);
-      count(-((long) deliveryKey.length + found.getSerializedSize()));
+      bytes += (long) deliveryKey.length + found.getSerializedSize();
     }
     for (byte[] searchKey : SearchRow.keys(id, message, deliveries)) {
       batch.delete(ShardKeys.SEARCH_INDEX, searchKey);
-      count(-searchKey.length);
+      bytes += searchKey.length;
     }
-    batch.delete(ShardKeys.TIMELINE_EXPIRY, expiry);
     batch.delete(ShardKeys.ENDED_MESSAGE, key);
-    count(-((long) expiry.length + Integer.BYTES + key.length + row.length));
-    if (!dropId) {
-      long ended = message.getEndedMillis();
+    totals.count(account, -bytes, batch);
+    Position accepted = new Position(message.getIndex(), message.getOrdinal());
+    stream.remove(account, accepted, message.getStampMillis(), batch);
+    long ended = message.getEndedMillis();
+    if (ended >= idsBeforeMillis) {
       batch.put(
           ShardKeys.ENDED_MESSAGE,
           key,
@@ -388,47 +435,6 @@ final class TimelineTable {
       }
     }
     return forgotten;
-  }
-
-  private int trimFeed(long fromIndex, long beforeIndex, int limit, Batch batch) {
-    int[] trimmed = {0};
-    long[] next = {beforeIndex};
-    batch.scan(
-        ShardKeys.EVENT_STREAM,
-        ShardKeys.millis(fromIndex),
-        ShardKeys.millis(beforeIndex),
-        (key, value) -> {
-          if (batch.get(ShardKeys.EVENT_STREAM, key).isPresent()) {
-            batch.delete(ShardKeys.EVENT_STREAM, key);
-            count(-((long) key.length + value.length));
-            dropClusterEvents(ShardKeys.firstMillis(key), value, batch);
-            trimmed[0]++;
-          }
-          if (trimmed[0] < limit) {
-            return true;
-          }
-          next[0] = ByteBuffer.wrap(key).getLong() + 1;
-          return false;
-        });
-    if (next[0] > feedStart) {
-      feedStart = next[0];
-      changed = true;
-    }
-    return trimmed[0];
-  }
-
-  private void count(long change) {
-    long after = bytes + change;
-    if (after < 0) {
-      throw new ApplyException("the size of the message history would be negative: " + after);
-    }
-    bytes = after;
-    changed = true;
-  }
-
-  static StoredHistory parseHistory(byte[] row) {
-    return Rows.parse(
-        StoredHistory.parser(), row, "the row with the totals of the message history");
   }
 
   static StoredEvent parse(MessageId id, byte[] row) {

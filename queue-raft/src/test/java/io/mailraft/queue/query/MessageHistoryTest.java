@@ -194,7 +194,9 @@ class MessageHistoryTest {
         for (StreamPage page = stream.next(1_000, SHORT);
             !page.idle();
             page = stream.next(1_000, SHORT)) {
-          assertThat(page.events()).hasSizeLessThan(20);
+          // The events of a message share its envelope.
+          assertThat(page.events().stream().map(item -> item.event().message().id()).distinct())
+              .hasSizeLessThan(20);
           page.events().forEach(item -> seen.add(name(item)));
         }
         assertThat(seen).hasSize(100).doesNotHaveDuplicates();

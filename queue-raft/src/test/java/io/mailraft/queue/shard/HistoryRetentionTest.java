@@ -1,8 +1,11 @@
 package io.mailraft.queue.shard;
 
+import static io.mailraft.queue.model.OwnerFilter.ALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.DkimChoice;
@@ -15,10 +18,13 @@ import io.mailraft.api.log.IdempotencyKey;
 import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
+import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.TimelineReader.Position;
+import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
@@ -30,6 +36,8 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Retention of the history of ended messages by time and by size. */
@@ -42,6 +50,9 @@ class HistoryRetentionTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private long nowMillis = 1_000_000_000_000L;
   private long index;
+
+  /** Account of the next messages. */
+  private String account = "";
 
   HistoryRetentionTest() {
     stateMachine.load(store);
@@ -68,11 +79,12 @@ class HistoryRetentionTest {
             () -> 1));
   }
 
-  private void apply(Record.Builder record) {
+  private void apply(Record.Builder... records) {
+    Entry.Builder entry = Entry.newBuilder().setStampMillis(nowMillis);
+    Stream.of(records).forEach(entry::addRecords);
     AppliedPosition at = new AppliedPosition(1, ++index, nowMillis);
     Batch batch = store.begin();
-    stateMachine.apply(
-        Entry.newBuilder().setStampMillis(nowMillis).addRecords(record).build(), at, batch);
+    stateMachine.apply(entry.build(), at, batch);
     store.commit(batch, at);
     stateMachine.applied(at);
   }
@@ -98,7 +110,8 @@ class HistoryRetentionTest {
     StoreMessage.Builder message =
         StoreMessage.newBuilder()
             .setId(id)
-            .setEnvelope(Envelope.newBuilder().setSender("a@example.com").addTags("t"))
+            .setEnvelope(
+                Envelope.newBuilder().setSender("a@example.com").setUser(account).addTags("t"))
             .setBody(ByteString.copyFromUtf8("x"));
     for (int seq = 1; seq <= recipients; seq++) {
       message.addRecipients(
@@ -154,6 +167,7 @@ class HistoryRetentionTest {
         new Table[] {
           ShardKeys.ENDED_MESSAGE,
           ShardKeys.TIMELINE_EXPIRY,
+          ShardKeys.ACCOUNT_HISTORY,
           ShardKeys.ENDED_EXPIRY,
           ShardKeys.DELIVERY,
           ShardKeys.EVENT,
@@ -182,13 +196,13 @@ class HistoryRetentionTest {
     trim(retention);
     assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).as("they are too old, but needed").isEqualTo(501);
     TimelineReader reader = new TimelineReader(store);
-    assertThat(reader.readStream(after, Position.END, 2_000))
+    assertThat(reader.readStream(after, Position.END, 2_000, ALL))
         .satisfies(range -> assertThat(range.gap()).isFalse())
         .satisfies(range -> assertThat(range.references()).hasSize(1_000));
     bytesMax[0] /= 4;
     trim(retention);
     assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isBetween(1, 150);
-    assertThat(reader.readStream(after, Position.END, 2_000).gap()).isTrue();
+    assertThat(reader.readStream(after, Position.END, 2_000, ALL).gap()).isTrue();
   }
 
   @Test
@@ -205,13 +219,124 @@ class HistoryRetentionTest {
       end(number, 1);
       trim(retention);
       assertThat(new TimelineReader(store).message(new MessageId(number, 0))).isPresent();
-      assertThat(new TimelineReader(store).readStream(read, Position.END, 10).references())
+      assertThat(new TimelineReader(store).readStream(read, Position.END, 10, ALL).references())
           .hasSize(2);
     }
     assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).as("older ones are removed").isBetween(64, 80);
     nowMillis += KEEP.toMillis() + 1;
     trim(retention);
     assertThat(rows(ShardKeys.TIMELINE_EXPIRY)).isZero();
+  }
+
+  /** Ends a number of messages of an account, one a second. */
+  private void endMany(String owner, int first, int count) {
+    account = owner;
+    for (int number = first; number < first + count; number++) {
+      nowMillis += 1_000;
+      end(number, 1);
+    }
+  }
+
+  private long kept(int first, int count) {
+    return IntStream.range(first, first + count)
+        .filter(number -> new TimelineReader(store).message(new MessageId(number, 0)).isPresent())
+        .count();
+  }
+
+  @Test
+  void i15_the_largest_account_loses_its_timelines_and_only_its_readers_get_a_gap() {
+    Position start = new Position(1, -1);
+    endMany("small", 1, 20);
+    endMany("large", 100, 600);
+    endMany("medium", 1_000, 80);
+    long bytesMax = stateMachine.historyBytes() / 2;
+    trim(retention(bytesMax));
+    assertThat(stateMachine.historyBytes()).isBetween(bytesMax * 9 / 10, bytesMax);
+    assertThat(kept(1, 20) + kept(1_000, 80)).isEqualTo(100);
+    assertThat(kept(100, 300)).as("its oldest").isZero();
+    assertThat(kept(500, 200)).as("its newest").isEqualTo(200);
+    TimelineReader reader = new TimelineReader(store);
+    TimelineReader.Range small =
+        reader.readStream(start, Position.END, 100, OwnerFilter.of("small"));
+    assertThat(small.references()).hasSize(40);
+    assertThat(small.gap()).isFalse();
+    assertThat(reader.hasGap(start, OwnerFilter.of("large"))).isTrue();
+    assertThat(reader.hasGap(start, ALL)).isTrue();
+    assertThat(reader.hasGap(small.end(), ALL)).isFalse();
+
+    trim(retention(bytesMax * 2 / 5));
+    assertThat(kept(1, 20)).isEqualTo(20);
+    assertThat(kept(1_000, 80)).as("large accounts get equal shares").isBetween(50L, 65L);
+    assertThat(kept(100, 600)).isBetween(50L, 65L);
+  }
+
+  @Test
+  void i15_open_messages_and_cluster_events_of_one_account_displace_nothing_of_another() {
+    endMany("small", 1, 200);
+    long bytesMax = 4 * stateMachine.historyBytes();
+    account = "open";
+    store(500, 100);
+    for (int i = 0; stateMachine.historyBytes() <= 2 * bytesMax; i++) {
+      apply(operation(i % 2 == 0 ? OperationKind.HOLD : OperationKind.RELEASE, 500, 100));
+    }
+    for (int i = 0; i < 300; i++) {
+      nowMillis += 1;
+      apply(
+          Record.newBuilder()
+              .setClusterEvent(
+                  AddClusterEvent.newBuilder()
+                      .setKind(ClusterEventKind.LATE_UNSUBSCRIBE)
+                      .setAccountId("noisy")
+                      .setText("x".repeat(1_000))));
+    }
+    trim(retention(bytesMax));
+    assertThat(kept(1, 200)).isEqualTo(200);
+    assertThat(HistoryTotals.read(store, "noisy").getBytes()).isBetween(1L, bytesMax / 2);
+  }
+
+  @Test
+  void i15_unread_events_of_a_small_account_stay_when_those_of_a_large_one_exceed_their_size() {
+    endMany("small", 1, 20);
+    endMany("large", 100, 600);
+    UnreadEvents unread = new UnreadEvents(Position.START, stateMachine.historyBytes() / 2);
+    trim(retention(1, () -> Optional.of(unread)));
+    assertThat(kept(1, 20)).isEqualTo(20);
+    assertThat(kept(100, 600)).isBetween(250L, 300L);
+  }
+
+  @Test
+  void i13_a_delivery_that_is_rescheduled_very_often_has_few_events() {
+    store(1, 1);
+    MessageId id = new MessageId(1, 0);
+    for (int i = 1; i <= 100; i++) {
+      apply(
+          Record.newBuilder()
+              .setReschedule(
+                  RescheduleDeliveries.newBuilder()
+                      .addDeliveries(DeliveryRef.newBuilder().setId(id.toByteString()).setSeq(1))
+                      .setSendAtMillis(nowMillis + i * HOUR)));
+    }
+    assertThat(DeliveryTable.find(new DeliveryId(id, 1), store).orElseThrow().getNextMillis())
+        .isEqualTo(nowMillis + 100 * HOUR);
+    assertThat(rows(ShardKeys.EVENT)).isEqualTo(TimelineTable.RESCHEDULED_EVENTS_MAX);
+    apply(operation(OperationKind.CANCEL, 1, 1));
+    TimelineReader reader = new TimelineReader(store);
+    assertThat(reader.events(id, reader.message(id).orElseThrow(), Position.START, 100))
+        .last()
+        .matches(event -> event.details().getCut());
+  }
+
+  @Test
+  void a_reader_that_has_all_events_gets_no_gap_when_they_are_removed() {
+    end(1, 300);
+    TimelineReader reader = new TimelineReader(store);
+    TimelineReader.Range first = reader.readStream(Position.START, Position.END, 200, ALL);
+    TimelineReader.Range rest = reader.readStream(first.end(), Position.END, 200, ALL);
+    assertThat(rest.references()).hasSize(101);
+    nowMillis += KEEP.toMillis() + 1;
+    trim(retention(Long.MAX_VALUE));
+    assertThat(reader.hasGap(rest.end(), ALL)).isFalse();
+    assertThat(reader.hasGap(first.end(), ALL)).isTrue();
   }
 
   @Test
@@ -227,7 +352,7 @@ class HistoryRetentionTest {
     for (int number = 1; number <= 50; number++) {
       for (long millis : new long[] {start + number * 1_000L, start + number * 1_000L - 999}) {
         Position position = reader.positionAt(millis).orElseThrow();
-        assertThat(reader.readStream(position, Position.END, 1).references())
+        assertThat(reader.readStream(position, Position.END, 1, ALL).references())
             .extracting(TimelineReader.EventRef::message)
             .containsExactly(new MessageId(number, 0));
       }
@@ -365,13 +490,13 @@ class HistoryRetentionTest {
     end(1, 1);
     end(2, 1);
     Position read = new Position(1, 0);
-    TimelineReader.Range before = new TimelineReader(store).readStream(read, Position.END, 10);
+    TimelineReader.Range before = new TimelineReader(store).readStream(read, Position.END, 10, ALL);
     assertThat(before.references()).hasSize(3);
     assertThat(before.gap()).isFalse();
-    assertThat(new TimelineReader(trimmedMeanwhile()).readStream(read, Position.END, 10).gap())
+    assertThat(new TimelineReader(trimmedMeanwhile()).readStream(read, Position.END, 10, ALL).gap())
         .isTrue();
-    assertThat(new TimelineReader(store).readStream(read, Position.END, 10).gap()).isTrue();
-    assertThat(new TimelineReader(store).readStream(Position.START, Position.END, 10).gap())
+    assertThat(new TimelineReader(store).readStream(read, Position.END, 10, ALL).gap()).isTrue();
+    assertThat(new TimelineReader(store).readStream(Position.START, Position.END, 10, ALL).gap())
         .isFalse();
   }
 

@@ -54,6 +54,7 @@ final class RandomLog {
   private static final int NODES = 3;
   private static final int CLAIMS = 5;
   private static final int KEYS = 6;
+  private static final String[] ACCOUNTS = {"", "shop:1"};
   private static final String[] ZONES = {"default", "bulk"};
   private static final String[] DOMAINS = {"a.example", "b.example", "c.example"};
 
@@ -194,9 +195,14 @@ final class RandomLog {
 
   /** Returns a record with random limits for timelines, ids and the event stream. */
   private TrimHistory trim() {
-    return TrimHistory.newBuilder()
-        .setTimelinesBeforeMillis(stampMillis - random.nextInt(5000))
-        .setIdsBeforeMillis(stampMillis - random.nextInt(8000))
+    TrimHistory.Builder trim = TrimHistory.newBuilder();
+    for (String account : ACCOUNTS) {
+      trim.addTimelinesBuilder()
+          .setAccount(account)
+          .setBeforeMillis(stampMillis - random.nextInt(5000))
+          .setKeptBytes(random.nextInt(3) * 500L);
+    }
+    return trim.setIdsBeforeMillis(stampMillis - random.nextInt(8000))
         .setFeedBeforeIndex(random.nextInt(200))
         .setLimit(1 + random.nextInt(4))
         .build();
@@ -261,6 +267,7 @@ final class RandomLog {
         .getEnvelopeBuilder()
         .setSender("Sender" + id.stem() % 3 + "@example.com")
         .setNode("n1")
+        .setUser(ACCOUNTS[(int) (id.stem() % ACCOUNTS.length)])
         .setEightBit(random.nextBoolean());
     if (random.nextInt(4) == 0) {
       message.getEnvelopeBuilder().setNotify("FAILURE,DELAY");

@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Record;
-import io.mailraft.api.log.TrimHistory;
+import io.mailraft.api.log.TrimTimelines;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredEvent;
-import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -68,7 +67,9 @@ final class TimelineInvariants {
           MessageId id = ShardKeys.lastMessage(key);
           StoredMessage ended = EndedRow.parse(id, value);
           byte[] byEnd = ShardKeys.timed(ended.getEndedMillis(), id);
-          assertThat(view.get(ShardKeys.TIMELINE_EXPIRY, byEnd).isPresent())
+          byte[] expiry =
+              ShardKeys.expiry(TimelineTable.account(ended), ended.getEndedMillis(), key);
+          assertThat(view.get(ShardKeys.TIMELINE_EXPIRY, expiry).isPresent())
               .as("%s has a timeline", id)
               .isEqualTo(!EndedRow.isBare(ended));
           assertThat(view.get(ShardKeys.ENDED_EXPIRY, byEnd).isPresent())
@@ -95,14 +96,14 @@ final class TimelineInvariants {
         });
     timelines.remove(MessageId.CLUSTER);
     assertThat(now.keySet()).as("messages of events").containsAll(timelines.keySet());
-    List<MessageId> partlyRemoved = new ArrayList<>();
+    List<String> partlyRemoved = new ArrayList<>();
     now.forEach(
         (id, message) -> {
           List<StoredEvent> events = timelines.getOrDefault(id, List.of());
           assertThat(events)
               .isSortedAccordingTo((a, b) -> Long.compare(a.getStampMillis(), b.getStampMillis()));
           if (message.getEndedMillis() > 0 && events.size() < eventsOnce(view, id, message)) {
-            partlyRemoved.add(id);
+            partlyRemoved.add(TimelineTable.account(message));
             return;
           }
           for (int seq = 1; seq <= message.getRecipients(); seq++) {
@@ -111,8 +112,8 @@ final class TimelineInvariants {
         });
     // A timeline is removed from its oldest event on, perhaps by several records.
     assertThat(partlyRemoved)
-        .as("messages whose timeline is partly removed")
-        .hasSizeLessThanOrEqualTo(1);
+        .as("accounts of the messages whose timeline is partly removed")
+        .doesNotHaveDuplicates();
   }
 
   /** Returns the total number of events that the deliveries of a message had. */
@@ -211,20 +212,29 @@ final class TimelineInvariants {
 
   private static void theStreamNamesEveryEventFromItsStart(
       ReadView view, Map<MessageId, StoredMessage> now) {
+    long start = HistoryTotals.read(view).getFeedStart();
     Map<MessageId, TreeSet<String>> named = new TreeMap<>();
     view.scan(
         ShardKeys.EVENT_STREAM,
-        ShardKeys.FIRST,
+        ShardKeys.millis(start),
         END,
         (key, value) -> {
-          for (int i = 0; i < EventRow.size(value); i++) {
+          EventRow row = EventRow.parse(key, value);
+          for (EventRow.Reference event : row.references()) {
+            MessageId id = event.message();
+            String account =
+                view.get(ShardKeys.EVENT, ShardKeys.event(id, row.index(), event.ordinal()))
+                    .filter(_ -> id.equals(MessageId.CLUSTER))
+                    .map(found -> TimelineTable.parse(id, found).getCluster().getAccountId())
+                    .or(() -> Optional.ofNullable(now.get(id)).map(TimelineTable::account))
+                    .orElseThrow(() -> new AssertionError("deleted event in the stream: " + event));
+            assertThat(event.accountHash()).isEqualTo(EventRow.hash(account));
             named
-                .computeIfAbsent(EventRow.id(value, i), _ -> new TreeSet<>())
-                .add(new EventPosition(ShardKeys.firstMillis(key), i).toString());
+                .computeIfAbsent(id, _ -> new TreeSet<>())
+                .add(new EventPosition(row.index(), event.ordinal()).toString());
           }
           return true;
         });
-    long start = history(view).getFeedStart();
     now.forEach(
         (id, message) -> {
           TreeSet<String> places = named.getOrDefault(id, new TreeSet<>());
@@ -246,12 +256,6 @@ final class TimelineInvariants {
                 return true;
               });
         });
-  }
-
-  private static StoredHistory history(ReadView view) {
-    return view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
-        .map(TimelineTable::parseHistory)
-        .orElseGet(StoredHistory::getDefaultInstance);
   }
 
   private static void bytesAreExact(ReadView view) {
@@ -290,22 +294,45 @@ final class TimelineInvariants {
           bytes[0] += open ? 0 : key.length + value.length;
           return true;
         });
-    assertThat(history(view).getBytes()).as("bytes of timelines").isEqualTo(bytes[0]);
+    assertThat(HistoryTotals.read(view).getBytes()).as("bytes of timelines").isEqualTo(bytes[0]);
+    view.scan(
+        ShardKeys.EVENT_STREAM,
+        ShardKeys.FIRST,
+        END,
+        (key, value) -> {
+          bytes[0] -= key.length + value.length;
+          return true;
+        });
+    HistoryTotals.scan(
+        view,
+        (account, history) -> {
+          bytes[0] -= history.getBytes();
+          List<Long> ends = new ArrayList<>();
+          view.scan(
+              ShardKeys.TIMELINE_EXPIRY,
+              ShardKeys.account(account),
+              ShardKeys.expiry(account, -1, ShardKeys.NONE),
+              (key, _) -> ends.add(ShardKeys.expiryMillis(key)));
+          assertThat(history.getEnded()).as("ended messages of %s", account).isEqualTo(ends.size());
+          assertThat(ends).allMatch(millis -> millis >= history.getOldestMillis());
+        });
+    assertThat(bytes[0]).as("bytes of no account").isZero();
   }
 
   private void timelinesGoOnlyWhenTheLeaderSaysSo(
       Map<MessageId, StoredMessage> now, Entry entry, long index) {
-    long before = 0;
+    Map<String, Long> before = new TreeMap<>();
     for (Record record : entry.getRecordsList()) {
-      TrimHistory trim = record.getTrimHistory();
-      before = Math.max(before, trim.getTimelinesBeforeMillis());
+      for (TrimTimelines trim : record.getTrimHistory().getTimelinesList()) {
+        before.merge(trim.getAccount(), trim.getBeforeMillis(), Math::max);
+      }
     }
     for (Map.Entry<MessageId, StoredMessage> was : kept.entrySet()) {
       if (!now.containsKey(was.getKey())) {
         assertThat(was.getValue().getEndedMillis())
             .as("end of %s, which was removed by record %d", was.getKey(), index)
             .isPositive()
-            .isLessThan(before);
+            .isLessThan(before.getOrDefault(TimelineTable.account(was.getValue()), 0L));
       }
     }
   }

@@ -34,14 +34,17 @@ import java.util.List;
  * ended-message          id                       StoredMessage       ended messages; only the
  *                                                                     time of the end after their
  *                                                                     timeline was removed
- * timeline-expiry        millis, id               recipients (int)    ended messages with a
+ * timeline-expiry        account, millis, id      recipients (int)    ended messages with a
  *                                                                     timeline, by the time of
- *                                                                     their end
+ *                                                                     their end; cluster events,
+ *                                                                     with the key of the event
+ * account-history        account                  StoredAccount-      size of the timelines of an
+ *                                                 History             account
  * ended-expiry           millis, id               -                   ended messages without a
  *                                                                     timeline, by the time of
  *                                                                     their end
  * event                  id, log index, ordinal   StoredEvent         timelines
- * event-stream           log index                EventRow            the events of a log entry
+ * event-stream           log index, part          EventRow            the events of a log entry
  * count-journal          log index, part          StoredTallies       counts that the statistics
  *                                                                     lack
  * search-index           SearchRow                -                   messages by sender,
@@ -83,10 +86,11 @@ public final class ShardKeys {
   public static final Table CLAIM = Table.queue("claim");
   public static final Table DUE = Table.queue("due");
   public static final Table ENDED_MESSAGE = new Table("ended-message", Removal.ONCE, false);
-  public static final Table TIMELINE_EXPIRY = Table.queue("timeline-expiry");
+  public static final Table TIMELINE_EXPIRY = new Table("timeline-expiry", Removal.ONCE, false);
+  public static final Table ACCOUNT_HISTORY = new Table("account-history", Removal.ANY, false);
   public static final Table ENDED_EXPIRY = Table.queue("ended-expiry");
   public static final Table EVENT = new Table("event", Removal.ONCE, false);
-  public static final Table EVENT_STREAM = Table.queue("event-stream");
+  public static final Table EVENT_STREAM = new Table("event-stream", Removal.ANY, false, true);
   public static final Table COUNT_JOURNAL = Table.queue("count-journal");
   public static final Table SEARCH_INDEX = new Table("search-index", Removal.ONCE, false);
   public static final Table SHARD_STATE = new Table("shard-state", Removal.ANY, false);
@@ -114,6 +118,7 @@ public final class ShardKeys {
           DUE,
           ENDED_MESSAGE,
           TIMELINE_EXPIRY,
+          ACCOUNT_HISTORY,
           ENDED_EXPIRY,
           EVENT,
           EVENT_STREAM,
@@ -302,6 +307,43 @@ public final class ShardKeys {
   /** Returns the key of a message in a table that is sorted by a time. */
   public static byte[] timed(long millis, MessageId id) {
     return putId(ByteBuffer.allocate(8 + ID).putLong(millis), id).array();
+  }
+
+  /**
+   * Returns the key of an account in {@link #ACCOUNT_HISTORY}: the length of its id, and the id.
+   */
+  public static byte[] account(String account) {
+    byte[] id = account.getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.allocate(4 + id.length).putInt(id.length).put(id).array();
+  }
+
+  /** Returns the account at the start of a key. */
+  public static String account(byte[] key) {
+    return new String(key, 4, number(key), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns a key of {@link #TIMELINE_EXPIRY}.
+   *
+   * @param row key of a message or a cluster event; {@link #NONE} for the bound of a scan
+   */
+  public static byte[] expiry(String account, long millis, byte[] row) {
+    byte[] prefix = account(account);
+    return ByteBuffer.allocate(prefix.length + 8 + row.length)
+        .put(prefix)
+        .putLong(millis)
+        .put(row)
+        .array();
+  }
+
+  /** Returns the time in a key of {@link #TIMELINE_EXPIRY}. */
+  public static long expiryMillis(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(4 + number(key));
+  }
+
+  /** Returns the key of the message or cluster event in a key of {@link #TIMELINE_EXPIRY}. */
+  public static byte[] expiryRow(byte[] key) {
+    return Arrays.copyOfRange(key, 4 + number(key) + 8, key.length);
   }
 
   /**

@@ -10,6 +10,7 @@ import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.EventStream;
+import io.mailraft.queue.query.GapDetector;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
@@ -35,7 +36,6 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(15);
 
   private static final String PREAMBLE = "retry: 1000\n\n";
-  private static final String KEEP_ALIVE = ": nothing happened\n\n";
   private static final String GAP = "event: gap\ndata: {}\n\n";
 
   private final QueueAccess access;
@@ -61,7 +61,9 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
 
   private void serve(HttpCall exchange, LongReads.Read read) throws IOException, QueueException {
     MessageHistory history = access.history(exchange, read);
-    try (EventStream stream = history.follow(startCursor(exchange, history));
+    EventCursor cursor = startCursor(exchange, history);
+    GapDetector gaps = history.gaps(cursor);
+    try (EventStream stream = history.follow(cursor);
         OutputStream out = exchange.stream(EVENTS, OptionalLong.empty())) {
       write(out, PREAMBLE);
       out.flush();
@@ -72,11 +74,13 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
         StreamPage page =
             stream.next(
                 PAGE_SIZE, left.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? left : KEEP_ALIVE_INTERVAL);
+        boolean gap = gaps.check(cursor, page).isPresent();
+        cursor = page.end();
         read.endPage();
         if (!exchange.isLoginValid()) {
           return; // The client reconnects, and its credentials are checked again.
         }
-        if (page.gap()) {
+        if (gap) {
           write(out, GAP);
         }
         for (StreamPage.Item item : page.events()) {
@@ -86,7 +90,8 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
         // messages.
         boolean keepAliveDue = System.nanoTime() - lastWrite >= KEEP_ALIVE_INTERVAL.toNanos();
         if (page.events().isEmpty() && (page.idle() || keepAliveDue)) {
-          write(out, KEEP_ALIVE);
+          // With its id, a quiet client does not fall behind the start of the stream.
+          write(out, ": nothing happened\nid: " + cursor + "\n\n");
           lastWrite = System.nanoTime();
         } else if (!page.events().isEmpty()) {
           lastWrite = System.nanoTime();
@@ -94,8 +99,8 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
         out.flush();
       }
     } catch (InterruptedException e) {
-      // The node is stopping. The response ends normally, and the client reconnects to another
-      // node.
+      // The node is stopping, or another client needs the permit. The response ends normally, and
+      // the client reconnects.
       Thread.currentThread().interrupt();
     }
   }
