@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  * @param elsewhere addresses of the zone's pool that other live nodes own
  * @param receivers settings by domain and MX host; limits are for the whole cluster
  * @param shares this node's shares of the cluster's connection limits
- * @param blocklistPause time for which a source is not used for a site that has blocklisted it
+ * @param blocklistPause longest time between two tests of a source that a site has blocklisted
  */
 public record ZoneAssignment(
     ZoneConfig config,

@@ -28,6 +28,8 @@ public final class ActionMessages {
         .setSite(action.site())
         .setSource(action.source())
         .setSender(action.sender().map(Sender::describe).orElse(""))
+        .setRecipientDomain(action.domain().orElse(""))
+        .setEndsByTest(action.rule().endsByTest())
         .setCategory(action.rule().when().id())
         .setReply(action.reply())
         .setRate(action.rate().map(Rate::toString).orElse(""))

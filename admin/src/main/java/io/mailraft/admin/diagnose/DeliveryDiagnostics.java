@@ -194,7 +194,7 @@ public final class DeliveryDiagnostics {
       case SiteStatus.Throttled throttled -> throttles(throttled.counters());
       case SiteStatus.ConnectionsFull full -> limit(full.limit()) + users(full.limit());
       case SiteStatus.BackingOff off -> "next attempt at " + off.until() + ": " + off.reply();
-      case SiteStatus.Blocklisted off -> "until " + off.until() + ": " + off.reply();
+      case SiteStatus.Blocklisted off -> off.text();
     };
   }
 

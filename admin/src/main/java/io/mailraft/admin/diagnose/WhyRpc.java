@@ -9,10 +9,14 @@ import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.link.Reason;
 import io.mailraft.api.log.Attempt;
+import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredClaim;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredIncidents;
+import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.value.SitePattern;
+import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.NodeAssignment;
@@ -63,6 +67,9 @@ public final class WhyRpc {
   private static final int QUERIED_MAX = 20;
 
   private static final long NODE_TIMEOUT_MILLIS = 2000;
+
+  /** Maximum number of paused sources that are named for a delivery. */
+  private static final int PAUSES_MAX = 5;
 
   private final QueueAdministration queue;
   private final InstantSource clock;
@@ -339,8 +346,40 @@ public final class WhyRpc {
       retryReason.setForMillis(since(row.delivery().getLastMillis()));
     }
     reasons.add(retryReason.build());
+    reasons.addAll(pausedSources(row.delivery()));
     reasons.addAll(suspended(row));
     return reasons;
+  }
+
+  /** Returns the paused sources at the host that has deferred a delivery because of a block. */
+  private List<WaitReason> pausedSources(StoredDelivery delivery) {
+    if (delivery.getCategory() != ReplyCategory.IP_BLOCKLISTED) {
+      return List.of();
+    }
+    String host = AttemptRoute.hostName(delivery.getHost());
+    return queue.cluster().effectiveActions().pauses().stream()
+        .filter(pause -> pause.concerns(delivery.getDomain()))
+        .filter(pause -> SitePattern.matches(SitePattern.withoutPort(pause.site()), host))
+        .limit(PAUSES_MAX)
+        .map(
+            pause ->
+                reason(
+                    "",
+                    "source blocklisted",
+                    "%s is paused for %s; %s"
+                        .formatted(
+                            pause.source(),
+                            pause.domain().orElse("all domains at " + pause.site()),
+                            end(pause))))
+        .toList();
+  }
+
+  private String end(ReceiverAction pause) {
+    Instant until = Instant.ofEpochMilli(pause.untilMillis());
+    if (!pause.rule().endsByTest()) {
+      return "the pause ends at " + until;
+    }
+    return until.isAfter(clock.instant()) ? "next test at " + until : "the next message tests it";
   }
 
   private WaitReason held(ListedDelivery row) {

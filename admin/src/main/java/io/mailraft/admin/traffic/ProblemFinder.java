@@ -453,30 +453,33 @@ final class ProblemFinder {
       String target =
           (paused ? "source " + action.source() : "mail")
               + action.sender().map(sender -> " from " + sender.describe()).orElse("");
+      String receiver = action.domain().map(domain -> domain + " at ").orElse("") + action.site();
       problems.add(
           problem(
                   paused ? WARNING : INFO,
                   paused ? "source-blocked" : "automatic-action",
                   switch (action.rule().action()) {
                     case PAUSE_SOURCE ->
-                        action.site()
+                        receiver
                             + " blocks the "
                             + target
-                            + ", which is paused for this receiver";
-                    case SLOW_DOWN ->
-                        "The " + target + " to " + action.site() + " is sent more slowly";
+                            + ", which is paused for this "
+                            + (action.domain().isPresent() ? "domain" : "receiver");
+                    case SLOW_DOWN -> "The " + target + " to " + receiver + " is sent more slowly";
                     case CHANGE_ZONE ->
                         "The "
                             + target
                             + " to "
-                            + action.site()
+                            + receiver
                             + " continues in zone "
                             + action.rule().zone().orElseThrow();
-                    case SUSPEND -> "The " + target + " to " + action.site() + " is paused";
-                    case ALERT, NOTHING -> action.site() + " has refused mail repeatedly";
+                    case SUSPEND -> "The " + target + " to " + receiver + " is paused";
+                    case ALERT, NOTHING -> receiver + " has refused mail repeatedly";
                   },
                   action.reply(),
-                  "solve the cause with the receiver; then " + howToEnd(shown))
+                  "solve the cause with the receiver; then "
+                      + howToEnd(shown)
+                      + (shown.getEndsByTest() ? "; so does the next test" : ""))
               .setAction(shown.getAction())
               .setActionId(shown.getId())
               .setSinceMillis(action.sinceMillis())

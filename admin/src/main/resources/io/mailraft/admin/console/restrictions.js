@@ -22,7 +22,7 @@ export const ObjectLink = ({ kind, value }) =>
 
 const EFFECTS = {
   slow_down: (action) => `Slowed down to ${action.rate}`,
-  pause_source: () => "Blocked: the source is paused for this receiver",
+  pause_source: (action) => `Blocked: the source is paused for ${action.recipientDomain ? "one domain of " : ""}this receiver`,
   change_zone: (action) => `Mail continues in the zone ${action.nextZone}`,
   lower_priority: () => "Priority lowered",
   suspend: () => "Mail is held back",
@@ -63,9 +63,9 @@ export function EndActionButton({ id, action, site, source, account, onDone }) {
 const objectsOf = (action) => ["site", "source", "account", "zone"].filter((kind) => action[kind]);
 const nameOf = (kind) => (kind === "site" ? "receiver" : kind);
 
-const Period = ({ sinceMillis, untilMillis, category }) => html`
+const Period = ({ sinceMillis, untilMillis, category, endsByTest }) => html`
   <small>
-    Started <${Time} at=${sinceMillis} />, ends${" "}
+    Started <${Time} at=${sinceMillis} />, ${endsByTest ? "is tested with the first message after" : "ends"}${" "}
     ${untilMillis > 0 ? html`<${Time} at=${untilMillis} />` : category === "unserved" ? "when a node serves the zone" : "when an operator ends it"}
   </small>
 `;
@@ -92,7 +92,8 @@ export function Restrictions({ suspension = () => true, action = () => true }) {
                       <h3>${(EFFECTS[item.action] ?? (() => "Automatic action"))(item)}</h3>
                       <p>
                         ${objectsOf(item).map((kind) => html`<span class="item">${nameOf(kind)} <${ObjectLink} kind=${kind} value=${item[kind]} /></span> `)}
-                        ${item.sender && html`only mail from <${Text} value=${item.sender} />`}
+                        ${item.sender && html`only mail from <${Text} value=${item.sender} /> `}
+                        ${item.recipientDomain && html`only mail to <${Text} value=${item.recipientDomain} />`}
                       </p>
                       <p><${Text} class=${item.account ? "" : "reply"} value=${item.reply} /></p>
                       <${Period} ...${item} />

@@ -48,7 +48,7 @@ import java.util.stream.Stream;
  * @param routingOrder keys of the routing rules that are tried first, in this order
  * @param receivers settings by recipient domain and MX host
  * @param quotas limits by account and sender domain
- * @param blocklistPause time for which a source is not used for a site that reported it as
+ * @param blocklistPause longest time between two tests of a source that a site reported as
  *     blocklisted
  * @param dkimProvider domain whose DKIM keys sign all mail in addition to those of its sender
  * @param webhooks endpoints that receive events

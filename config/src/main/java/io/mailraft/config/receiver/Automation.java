@@ -35,8 +35,8 @@ public record Automation(List<AutomationRule> rules) {
   }
 
   /**
-   * Returns for how long a source is not used after the first refusal of a category; empty if no
-   * rule pauses the source at once.
+   * Returns the longest pause of a source after the first refusal of a category; empty if no rule
+   * pauses the source at once.
    *
    * @param fallback time of rules without one
    */

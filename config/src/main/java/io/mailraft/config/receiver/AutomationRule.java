@@ -12,8 +12,8 @@ import java.util.Optional;
  * @param times number of refusals in the whole cluster, at least 1
  * @param within time in which they must occur, or for which the outage must last
  * @param action what follows
- * @param duration how long the action lasts; empty: {@code blocklistPause}, or as long as the zone
- *     is unserved
+ * @param duration how long the action lasts, or the longest time between two tests; empty: {@code
+ *     blocklistPause}, or as long as the zone is unserved
  * @param zone zone through which the mail continues; only for {@link Action#CHANGE_ZONE}
  */
 public record AutomationRule(
@@ -23,6 +23,18 @@ public record AutomationRule(
     Action action,
     Optional<Duration> duration,
     Optional<String> zone) {
+
+  /**
+   * Registered domains whose refusals after RCPT or the content concern their whole site. Fewer
+   * domains speak only for themselves, because providers let their customers write refusals.
+   */
+  public static final int CONFIRMING_DOMAINS = 3;
+
+  /** Mailboxes whose refusals show that other mail for their domain would be refused, too. */
+  public static final int CONFIRMING_MAILBOXES = 3;
+
+  /** Time until the first test of a blocklisted source. */
+  public static final Duration FIRST_PAUSE = Duration.ofMinutes(2);
 
   /** What a rule does. */
   public enum Action {
@@ -43,6 +55,14 @@ public record AutomationRule(
     public String id() {
       return name().toLowerCase(java.util.Locale.ROOT);
     }
+  }
+
+  /**
+   * Returns whether the action is a pause that an accepted message ends. One message says nothing
+   * about refusals of other categories, such as spam.
+   */
+  public boolean endsByTest() {
+    return action == Action.PAUSE_SOURCE && when == ReplyCategory.IP_BLOCKLISTED;
   }
 
   /** Returns the rule as it is written in a document. */

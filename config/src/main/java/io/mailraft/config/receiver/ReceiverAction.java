@@ -15,9 +15,10 @@ import java.util.Optional;
  * @param rate rate of a {@link AutomationRule.Action#SLOW_DOWN}
  * @param reply last refusal before the start
  * @param sinceMillis time of the start, Unix milliseconds
- * @param untilMillis time at which the action ends or the rate rises, Unix milliseconds; 0 if no
- *     node serves the zone
+ * @param untilMillis time at which the action ends, the rate rises or the source is tested, Unix
+ *     milliseconds; 0 if no node serves the zone
  * @param sender sender that the refusals have named; empty if the action concerns all senders
+ * @param domain the only recipient domain that is concerned; empty for all domains of the site
  */
 public record ReceiverAction(
     String key,
@@ -29,10 +30,16 @@ public record ReceiverAction(
     String reply,
     long sinceMillis,
     long untilMillis,
-    Optional<Sender> sender) {
+    Optional<Sender> sender,
+    Optional<String> domain) {
+
+  /** Returns whether the action concerns mail for a recipient domain of its site. */
+  public boolean concerns(String recipientDomain) {
+    return domain.isEmpty() || domain.get().equals(recipientDomain);
+  }
 
   ReceiverAction withSource(String other) {
     return new ReceiverAction(
-        key, rule, zone, site, other, rate, reply, sinceMillis, untilMillis, sender);
+        key, rule, zone, site, other, rate, reply, sinceMillis, untilMillis, sender, domain);
   }
 }

@@ -29,7 +29,9 @@ public final class ReceiverActions {
 
   private final List<ReceiverAction> all;
   private final Map<Sender, List<ReceiverAction>> ofSenders;
+  private final Map<String, List<ReceiverAction>> ofDomains;
   private final Map<String, ReceiverAction> ofUnservedZones;
+  private final boolean hasDomains;
 
   public ReceiverActions(Collection<ReceiverAction> all) {
     this.all = List.copyOf(all);
@@ -37,6 +39,11 @@ public final class ReceiverActions {
         all.stream()
             .filter(action -> action.sender().isPresent())
             .collect(Collectors.groupingBy(action -> action.sender().orElseThrow()));
+    this.ofDomains =
+        all.stream()
+            .filter(action -> action.domain().isPresent() && action.sender().isEmpty())
+            .collect(Collectors.groupingBy(action -> action.domain().orElseThrow()));
+    this.hasDomains = all.stream().anyMatch(action -> action.domain().isPresent());
     this.ofUnservedZones =
         all.stream()
             .filter(action -> action.rule().when() == Outage.UNSERVED)
@@ -77,6 +84,7 @@ public final class ReceiverActions {
     for (ReceiverAction one : all) {
       if (one.rule().action() == action
           && one.sender().isEmpty()
+          && one.domain().isEmpty()
           && one.zone().equals(zone)
           && hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host))) {
         return Optional.of(one);
@@ -114,7 +122,22 @@ public final class ReceiverActions {
    * Returns the actions for the mail of only one sender from a zone to the site with these hosts.
    */
   public List<ReceiverAction> ofSender(Sender sender, String zone, Collection<String> hosts) {
-    return ofSenders.getOrDefault(sender, List.of()).stream()
+    return atSite(ofSenders.getOrDefault(sender, List.of()), zone, hosts);
+  }
+
+  /** Returns whether any action concerns only one recipient domain. */
+  public boolean hasDomains() {
+    return hasDomains;
+  }
+
+  /** Returns the actions for only one recipient domain of the site with these hosts. */
+  public List<ReceiverAction> ofDomain(String domain, String zone, Collection<String> hosts) {
+    return atSite(ofDomains.getOrDefault(domain, List.of()), zone, hosts);
+  }
+
+  private static List<ReceiverAction> atSite(
+      List<ReceiverAction> actions, String zone, Collection<String> hosts) {
+    return actions.stream()
         .filter(one -> one.zone().isEmpty() || one.zone().equals(zone))
         .filter(one -> hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host)))
         .toList();
@@ -129,11 +152,16 @@ public final class ReceiverActions {
             .sender()
             .map(one -> ":" + URLEncoder.encode(one.text(), StandardCharsets.UTF_8))
             .orElse("");
+    String domain =
+        action
+            .domain()
+            .map(one -> ":@" + URLEncoder.encode(one, StandardCharsets.UTF_8))
+            .orElse("");
     return (suspended ? Optional.of(SUSPENDED_RATE) : action.rate())
         .map(
             rate ->
                 new Throttle(
-                    SLOWED + action.zone() + ":" + action.site() + sender,
+                    SLOWED + action.zone() + ":" + action.site() + sender + domain,
                     Optional.of(rate),
                     Throttle.defaultBurst(rate),
                     OptionalInt.empty(),
@@ -155,16 +183,18 @@ public final class ReceiverActions {
     return all.stream().filter(action -> action.rule().action() == Action.PAUSE_SOURCE).toList();
   }
 
-  /** Returns why a source is not used for the site with these hosts; empty if it is used. */
-  public Optional<ReceiverAction> pause(String source, Collection<String> hosts) {
-    for (ReceiverAction one : all) {
-      if (one.rule().action() == Action.PAUSE_SOURCE
-          && one.source().equals(source)
-          && hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host))) {
-        return Optional.of(one);
-      }
-    }
-    return Optional.empty();
+  /**
+   * Returns the pauses of a source for the site with these hosts.
+   *
+   * @param domain recipient domain whose own pauses are included
+   */
+  public List<ReceiverAction> pauses(
+      String source, Collection<String> hosts, Optional<String> domain) {
+    return all.stream()
+        .filter(one -> one.rule().action() == Action.PAUSE_SOURCE && one.source().equals(source))
+        .filter(one -> one.domain().isEmpty() || one.domain().equals(domain))
+        .filter(one -> hosts.stream().anyMatch(host -> SitePattern.matches(one.site(), host)))
+        .toList();
   }
 
   /**

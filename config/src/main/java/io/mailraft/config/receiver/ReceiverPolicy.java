@@ -9,6 +9,7 @@ import java.util.Optional;
  * @param limits limits on rates and connections; all of them apply
  * @param profile settings that the receiver publishes
  * @param nextZone zone through which the mail continues because of an automatic action
+ * @param domain the recipient domain, if an automatic action concerns only this domain of the site
  * @param settings all other settings. Keys that the document does not have are without a value, so
  *     that the settings of the node apply
  */
@@ -16,14 +17,15 @@ public record ReceiverPolicy(
     List<Throttle> limits,
     ReceiverSettings settings,
     ReceiverSettings profile,
-    Optional<String> nextZone) {
+    Optional<String> nextZone,
+    Optional<String> domain) {
   /** No limits and no settings. */
   public static final ReceiverPolicy NONE =
       new ReceiverPolicy(List.of(), ReceiverSettings.BUILT_IN);
 
   /** Creates a policy without a profile and automatic actions. */
   public ReceiverPolicy(List<Throttle> limits, ReceiverSettings settings) {
-    this(limits, settings, ReceiverSettings.BUILT_IN, Optional.empty());
+    this(limits, settings, ReceiverSettings.BUILT_IN, Optional.empty(), Optional.empty());
   }
 
   public ReceiverPolicy {

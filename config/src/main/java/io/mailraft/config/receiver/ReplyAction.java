@@ -10,7 +10,7 @@ public enum ReplyAction implements DocumentName {
   DEFER,
   /** The delivery is retried at once from another source. */
   SWITCH_SOURCE,
-  /** The source is not used at the site for hours. The mail continues from another source. */
+  /** The source is not used at the site until a test. The mail continues from another source. */
   PAUSE_SOURCE,
   /** The delivery is retried later, and the site gets less mail. */
   SLOW_DOWN

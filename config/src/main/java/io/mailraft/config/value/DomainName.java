@@ -2,6 +2,7 @@ package io.mailraft.config.value;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
+import com.google.common.net.InternetDomainName;
 import io.mailraft.config.problem.ConfigProblems;
 import java.util.Optional;
 
@@ -161,5 +162,21 @@ public final class DomainName {
 
   private static boolean isAscii(String text) {
     return text.chars().allMatch(c -> c < 0x80);
+  }
+
+  /**
+   * Returns the domain that the owner of a name has registered, like {@code example.co.uk} for
+   * {@code mail.example.co.uk}. Under an unknown suffix, these are the last two labels. An address
+   * literal is returned unchanged.
+   */
+  public static String registered(String domain) {
+    if (!InternetDomainName.isValid(domain)) {
+      return domain;
+    }
+    InternetDomainName name = InternetDomainName.from(domain);
+    if (name.isUnderRegistrySuffix()) {
+      return name.topDomainUnderRegistrySuffix().toString();
+    }
+    return domain.substring(domain.lastIndexOf('.', domain.lastIndexOf('.') - 1) + 1);
   }
 }

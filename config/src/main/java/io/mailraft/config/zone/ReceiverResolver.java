@@ -106,9 +106,14 @@ public final class ReceiverResolver {
             : first(ofProfiles, ReceiverTable.Rules::connections),
         limits);
     actions.slowDown(zone.name(), hosts).ifPresent(limits::add);
-    List<ReceiverAction> ofSender =
-        sender.map(one -> actions.ofSender(one, zone.name(), hosts)).orElse(List.of());
-    ofSender.forEach(action -> ReceiverActions.limit(action).ifPresent(limits::add));
+    List<ReceiverAction> narrow =
+        Stream.concat(
+                sender.stream()
+                    .flatMap(one -> actions.ofSender(one, zone.name(), hosts).stream())
+                    .filter(action -> action.concerns(domain)),
+                actions.ofDomain(domain, zone.name(), hosts).stream())
+            .toList();
+    narrow.forEach(action -> ReceiverActions.limit(action).ifPresent(limits::add));
     ReceiverSettings profile = ReceiverSettings.BUILT_IN;
     for (ReceiverTable.Rules rules : ofProfiles) {
       profile = profile.orElse(rules.settings());
@@ -117,11 +122,12 @@ public final class ReceiverResolver {
         limits,
         policy.settings(),
         profile,
-        ofSender.stream()
+        narrow.stream()
             .flatMap(action -> action.rule().zone().stream())
             .filter(next -> !next.equals(zone.name()))
             .findFirst()
-            .or(() -> actions.nextZone(zone.name(), hosts)));
+            .or(() -> actions.nextZone(zone.name(), hosts)),
+        narrow.stream().flatMap(action -> action.domain().stream()).findFirst());
   }
 
   /** Returns whether an automatic action concerns only this sender, at any site. */
@@ -196,6 +202,9 @@ public final class ReceiverResolver {
     List<Setting> values = new ArrayList<>();
     List<Throttle> ofDocument = new ArrayList<>(configured(domain, mxHosts).limits());
     actions.slowDown(zone.name(), actionHosts(mxHosts)).ifPresent(ofDocument::add);
+    actions
+        .ofDomain(domain, zone.name(), actionHosts(mxHosts))
+        .forEach(action -> ReceiverActions.limit(action).ifPresent(ofDocument::add));
     for (Throttle limits : ofDocument) {
       limits
           .rate()
@@ -294,7 +303,7 @@ public final class ReceiverResolver {
 
   /** Returns whether mail for different domains can have different rules on the same site. */
   public boolean hasDomains() {
-    return tables.stream().anyMatch(ReceiverTable::hasDomains);
+    return actions.hasDomains() || tables.stream().anyMatch(ReceiverTable::hasDomains);
   }
 
   /**
@@ -407,15 +416,15 @@ public final class ReceiverResolver {
   }
 
   /**
-   * Returns the automatic action because of which a source is not used for a site; empty if the
-   * source is used.
+   * Returns the automatic actions that pause a source for a site.
    *
    * @param hosts hosts of the site
+   * @param domain as in {@link ReceiverPolicy#domain}
    */
-  public Optional<ReceiverAction> pause(String source, List<String> hosts) {
+  public List<ReceiverAction> pauses(String source, List<String> hosts, Optional<String> domain) {
     return actions.isEmpty()
-        ? Optional.empty()
-        : actions.pause(source, SitePattern.withPort(hosts, zone.port()));
+        ? List.of()
+        : actions.pauses(source, SitePattern.withPort(hosts, zone.port()), domain);
   }
 
   /** Returns whether an automatic action is in force because these hosts cannot be reached. */

@@ -88,7 +88,17 @@ final class AutomationTest {
             .orElseThrow();
     ReceiverAction unserved =
         new ReceiverAction(
-            "key", rule, "default", "", "", Optional.empty(), "", 0, 0, Optional.empty());
+            "key",
+            rule,
+            "default",
+            "",
+            "",
+            Optional.empty(),
+            "",
+            0,
+            0,
+            Optional.empty(),
+            Optional.empty());
     ReceiverActions actions =
         new ReceiverActions(
             List.of(unserved, passing("relay", "default"), passing("a", "default")));
@@ -117,6 +127,7 @@ final class AutomationTest {
         "550 5.7.1 No",
         0,
         0,
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -39,9 +39,11 @@ public record Classification(
 
   /** What a refusal says about other mail from the same source to the same site. */
   public enum Scope {
-    /** It concerns the connection or names the source, so other mail would be refused, too. */
+    /** It answers the connection or MAIL, so other mail would be refused, too. */
     CONNECTION,
-    /** It concerns other mail if the site refuses several recipients in this way. */
+    /**
+     * It concerns a domain if several of its mailboxes get it, and the site if several domains do.
+     */
     RECIPIENTS,
     /** It names the sender, its domain or a link, so it concerns only other mail of this sender. */
     SENDER,

@@ -1,9 +1,9 @@
 package io.mailraft.delivery.reply;
 
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.runtime.flow.Sender;
-import java.util.List;
 import java.util.Optional;
 
 /** Receiver of refusals to which rules of {@code automation} apply. */
@@ -27,7 +27,9 @@ public interface RefusalListener {
    * @param mailbox recipient that must count only once; empty if the refusal concerns the
    *     connection
    * @param sender sender that the refusal names; empty if it concerns all senders
-   * @param rules rules of the receiver for the category, at least one
+   * @param domain recipient domain of a refusal after RCPT or the content; empty if it concerns the
+   *     whole site
+   * @param rule rule of the receiver that applies
    * @param traffic mail of the zone from this node to the site
    */
   record Refusal(
@@ -39,8 +41,16 @@ public interface RefusalListener {
       Classification classification,
       Optional<String> mailbox,
       Optional<Sender> sender,
-      List<AutomationRule> rules,
+      Optional<Domain> domain,
+      AutomationRule rule,
       Traffic traffic) {}
+
+  /**
+   * Recipient domain that has refused mail.
+   *
+   * @param traffic mail of the zone from this node to the domain
+   */
+  record Domain(String name, Traffic traffic) {}
 
   /**
    * Mail to a site.
@@ -50,8 +60,14 @@ public interface RefusalListener {
    */
   record Traffic(int sentPerMinute, int acceptedPerMinute) {}
 
-  /** Handles a refusal. Called on an event loop without locks, so the method must not block. */
+  /**
+   * Handles a refusal, once for each rule. Called on an event loop without locks, so the method
+   * must not block.
+   */
   void onRefusal(Refusal refusal);
+
+  /** Called when a site has accepted the message that tests a paused source. Must not block. */
+  default void onTestPassed(ReceiverAction pause) {}
 
   /**
    * Handles the outcome of a delivery to a site with a rule for {@code unreachable}. Must not

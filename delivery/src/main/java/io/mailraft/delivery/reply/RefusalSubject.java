@@ -29,8 +29,9 @@ final class RefusalSubject {
   private static final List<Phrase> QUOTED_HOST = phrases("said", "sent rcpt to * response");
 
   /**
-   * Words with which hosts begin the result of asking another host, or repeat a header field. They
-   * are searched before placeholders are put in, because a local part can make these hide them.
+   * Words with which hosts begin the result of asking another host, or repeat a header field.
+   * Google marks the texts of its customers with {@code gcdp}. The words are searched before
+   * placeholders are put in, because a local part can make these hide them.
    */
   private static final List<Phrase> QUOTATION =
       phrases(
@@ -40,7 +41,8 @@ final class RefusalSubject {
           "error from remote mail server",
           "remote host|server said|returned|replied|responded",
           "rejected address saying",
-          "failing address in");
+          "failing address in",
+          "gcdp");
 
   private final ReplyText text;
   private final ReplyContext context;
@@ -81,15 +83,17 @@ final class RefusalSubject {
     if (category == ReplyCategory.DOMAIN_REPUTATION) {
       return Scope.SENDER;
     }
+    // After RCPT, a customer of the receiver may have written the text.
+    Scope ofSource = stage == ReplyContext.Stage.MAIL ? Scope.CONNECTION : Scope.RECIPIENTS;
     if (namesSource(ownText)) {
-      return Scope.CONNECTION;
+      return ofSource;
     }
     // RFC 3463: subject 1 is an address, subject 2 a mailbox.
     boolean ofAddress = words.status().startsWith(".1.", 1) || words.status().startsWith(".2.", 1);
     if (stage != ReplyContext.Stage.CONTENT
         && !ofAddress
         && has(new ReplyWords(ownText), CONNECTION)) {
-      return Scope.CONNECTION;
+      return ofSource;
     }
     boolean ofSender = namesSender() || namesSenderDomain();
     if (category == ReplyCategory.IP_BLOCKLISTED
@@ -99,7 +103,7 @@ final class RefusalSubject {
     if (ofSender || (category == ReplyCategory.SPAM_CONTENT && has(words, LINK))) {
       return Scope.SENDER;
     }
-    return stage == ReplyContext.Stage.MAIL ? Scope.CONNECTION : Scope.RECIPIENTS;
+    return ofSource;
   }
 
   /** Returns whether a text has an address of the source, or the reply its HELO name. */

@@ -28,6 +28,9 @@ final class PooledConnection implements ConnectionLimits.Holder {
   /** Transactions started. */
   int transactions;
 
+  /** Recipient domain of the last transaction. */
+  String lastDomain = "";
+
   /** Last temporary refusal of MAIL; empty if the host has accepted a message since. */
   Optional<SmtpReply> mailRefusal = Optional.empty();
 

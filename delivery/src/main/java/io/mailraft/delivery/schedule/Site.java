@@ -58,10 +58,11 @@ final class Site {
   record Hold(long untilNanos, boolean whole, SmtpReply reason) {}
 
   private static final int TENANTS_NAMED_MAX = 4;
-  private static final int METERED_SENDERS_MAX = 100;
+  private static final int METERS_MAX = 100;
 
   private final Listener listener;
   private final SequencedMap<Sender, TrafficMeter> senderTraffic = new LinkedHashMap<>(2);
+  private final SequencedMap<String, TrafficMeter> domainTraffic = new LinkedHashMap<>(2);
   private final String name;
   private final ClaimQueue shared = new ClaimQueue();
   private final Map<Source, SiteSource> siteSources = new LinkedHashMap<>(2);
@@ -80,7 +81,7 @@ final class Site {
   /** Number of the assignment for which {@link #receiver} was computed. */
   int receiverPlanNumber = -1;
 
-  /** Mail to the site in the last seconds. */
+  /** Mail to the site in the last seconds, including that of domains with a site of their own. */
   final TrafficMeter traffic;
 
   /**
@@ -149,8 +150,8 @@ final class Site {
       String domain,
       ReceiverPolicy policy,
       ReceiverSettings settings,
-      long nowNanos) {
-    this.traffic = new TrafficMeter(nowNanos);
+      TrafficMeter traffic) {
+    this.traffic = traffic;
     this.refusedBy = key.refusedBy();
     this.listener = listener;
     this.key = key;
@@ -168,7 +169,7 @@ final class Site {
    */
   Site without(RefusingHost host, long nowNanos) {
     SiteKey other = SiteKey.of(route, policy, Optional.of(host), key.sender());
-    return new Site(listener, other, route, domain, policy, settings, nowNanos);
+    return new Site(listener, other, route, domain, policy, settings, new TrafficMeter(nowNanos));
   }
 
   /** Returns the host that is not used because it refused these recipients. */
@@ -185,7 +186,18 @@ final class Site {
             + route.tls().suffix()
             + (route.security().equals(ZoneSecurity.DEFAULT) ? "" : " " + route.security())
             + (tls == TlsLevel.OPPORTUNISTIC ? "" : " with tls " + tls);
-    return refusedBy.map(host -> tlsPolicy + " without " + host).orElse(tlsPolicy);
+    return refusedBy.map(host -> tlsPolicy + " without " + host).orElse(tlsPolicy)
+        + suffix(key.domain());
+  }
+
+  /** Returns the end of the {@link #standingName} of a site for one domain. */
+  static String suffix(Optional<String> domain) {
+    return domain.map(one -> " for " + one).orElse("");
+  }
+
+  /** Returns whether the site has no mail for other domains now. */
+  boolean hasOneDomain() {
+    return domainClaims.size() <= 1;
   }
 
   Listener listener() {
@@ -366,21 +378,41 @@ final class Site {
 
   /** Returns the mail of a sender to the site since the first refusal that has named the sender. */
   TrafficMeter trafficOf(Sender sender, long nowNanos) {
-    if (key.sender().isPresent()) {
-      return traffic;
+    return key.sender().isPresent() ? traffic : meter(senderTraffic, sender, nowNanos);
+  }
+
+  /**
+   * Returns the mail for a domain. If the site has several, it is measured since the first refusal
+   * of the domain.
+   */
+  TrafficMeter trafficTo(String recipientDomain, long nowNanos) {
+    return hasOneDomain() && key.domain().isEmpty()
+        ? traffic
+        : meter(domainTraffic, recipientDomain, nowNanos);
+  }
+
+  private static <K> TrafficMeter meter(
+      SequencedMap<K, TrafficMeter> meters, K key, long nowNanos) {
+    if (meters.size() >= METERS_MAX && !meters.containsKey(key)) {
+      meters.pollFirstEntry();
     }
-    if (senderTraffic.size() >= METERED_SENDERS_MAX && !senderTraffic.containsKey(sender)) {
-      senderTraffic.pollFirstEntry();
-    }
-    return senderTraffic.computeIfAbsent(sender, _ -> new TrafficMeter(nowNanos));
+    return meters.computeIfAbsent(key, _ -> new TrafficMeter(nowNanos));
   }
 
   /** Counts the recipients of a transaction that begins. */
-  void onSent(Sender sender, int recipients, long nowNanos) {
-    traffic.onSent(recipients, nowNanos);
-    TrafficMeter ofSender = senderTraffic.isEmpty() ? null : senderTraffic.get(sender);
-    if (ofSender != null) {
-      ofSender.onSent(recipients, nowNanos);
+  void onSent(List<ActiveClaim> recipients, long nowNanos) {
+    traffic.onSent(recipients.size(), nowNanos);
+    if (!senderTraffic.isEmpty()) {
+      TrafficMeter ofSender = senderTraffic.get(recipients.getFirst().claim().flow().sender());
+      if (ofSender != null) {
+        ofSender.onSent(recipients.size(), nowNanos);
+      }
+    }
+    for (ActiveClaim recipient : recipients) {
+      TrafficMeter ofDomain = domainTraffic.get(recipient.claim().domain());
+      if (ofDomain != null) {
+        ofDomain.onSent(1, nowNanos);
+      }
     }
   }
 

@@ -1,5 +1,7 @@
 package io.mailraft.delivery.schedule;
 
+import com.google.common.collect.Comparators;
+import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.outcome.DeliveryMetrics;
@@ -228,15 +230,17 @@ final class SiteFailures {
 
   /** Pauses a source that a host has blocklisted. */
   void blocklist(SiteSource siteSource, SmtpReply reply, String host, long nowNanos) {
-    // The automatic action that follows lasts as long, and applies to all nodes.
+    // The automatic action that follows applies to all nodes, and is longer after a failed test.
     Duration pause =
         siteSource
             .site()
             .settings()
             .get(ReceiverKey.AUTOMATION)
             .pause(ReplyCategory.IP_BLOCKLISTED, sites.plan().blocklistPause())
+            .map(longest -> Comparators.min(longest, AutomationRule.FIRST_PAUSE))
             .orElse(SourceHealth.BACKOFF_MIN);
     siteSource.health().blocklisted(reply, host, pause, nowNanos);
+    siteSource.witnesses().onPaused(Optional.empty());
     sites.keep(siteSource);
     metrics.blocklisted(zone);
   }

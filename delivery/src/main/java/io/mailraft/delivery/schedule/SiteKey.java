@@ -18,13 +18,15 @@ import java.util.Optional;
  * @param settings settings of the cluster document for the receiver
  * @param refusedBy host that is not used, for recipients that this host refused
  * @param sender the only sender of the site's mail, because of an automatic action for it
+ * @param domain the only recipient domain of the site, because of an automatic action for it
  */
 record SiteKey(
     String route,
     List<BoundTo> binding,
     ReceiverSettings settings,
     Optional<RefusingHost> refusedBy,
-    Optional<Sender> sender)
+    Optional<Sender> sender,
+    Optional<String> domain)
     implements Comparable<SiteKey> {
   /** Keeps hash tables fast if a sender chooses names with the same hash. */
   @Override
@@ -48,6 +50,7 @@ record SiteKey(
             : binding.stream().map(one -> new BoundTo(one.entry(), one.per())).toList(),
         policy.settings(),
         refusedBy,
-        sender);
+        sender,
+        policy.domain());
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import com.google.common.collect.MapMaker;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -72,6 +74,9 @@ final class SiteRegistry {
   private final Map<SiteKey, Site> sites = new HashMap<>();
   private final SourceAffinity affinity;
   private final Set<Site> replaced = new HashSet<>();
+
+  /** Meters by the key of a route, for as long as a site uses them. */
+  private final Map<String, TrafficMeter> traffic = new MapMaker().weakValues().makeMap();
 
   /** Hosts of sites that have left memory, by the name of the site. */
   private final SequencedMap<String, List<String>> forgotten =
@@ -147,7 +152,10 @@ final class SiteRegistry {
                     domain,
                     policy,
                     policy.settings(nodeSettings),
-                    nanoClock.getAsLong()));
+                    separate.isPresent()
+                        ? new TrafficMeter(nanoClock.getAsLong())
+                        : traffic.computeIfAbsent(
+                            route.key(), _ -> new TrafficMeter(nanoClock.getAsLong()))));
     site.route(route);
     return site;
   }
@@ -225,14 +233,17 @@ final class SiteRegistry {
   SiteSource siteSource(Site site, Source source) {
     SiteSource siteSource = site.siteSources().get(source);
     if (siteSource == null) {
+      SourceHealth ofHosts = healthCache.of(source, site.name());
       siteSource =
           new SiteSource(
-              site, source, healthCache.of(source, site.standingName()), nanoClock.getAsLong());
+              site,
+              source,
+              healthCache.of(source, site.standingName()),
+              ofHosts.witnesses(),
+              nanoClock.getAsLong());
       if (!site.standingName().equals(site.name())) {
         // A blocklisted source is blocklisted at the other hosts and under other policies, too.
-        siteSource
-            .health()
-            .adoptBlocklisting(healthCache.of(source, site.name()), nanoClock.getAsLong());
+        siteSource.health().adoptBlocklisting(ofHosts, nanoClock.getAsLong());
       }
       bind(siteSource);
       site.siteSources().put(source, siteSource);
@@ -356,21 +367,29 @@ final class SiteRegistry {
     }
   }
 
-  /** Pauses a source that is paused in the whole cluster, for example after a restart. */
+  /** Applies the pauses of a source in the whole cluster. They replace a pause of this node. */
   private void pauseByAction(SiteSource siteSource) {
-    List<String> hosts = siteSource.site().route().hostNames();
-    Optional<ReceiverAction> pause = plan.receivers().pause(siteSource.source().text(), hosts);
-    long now = nanoClock.getAsLong();
-    if (pause.isPresent() && siteSource.health().activePause(now).isEmpty()) {
-      // The time of day, because the end is replicated and outlives this process.
-      long leftMillis = pause.get().untilMillis() - clock.millis();
+    Site site = siteSource.site();
+    List<String> hosts = site.route().hostNames();
+    List<ReceiverAction> pauses =
+        plan.receivers().pauses(siteSource.source().text(), hosts, site.key().domain());
+    siteSource.testedPauses = pauses.stream().filter(one -> one.rule().endsByTest()).toList();
+    // The time of day, because the end is replicated and outlives this process.
+    long nowMillis = clock.millis();
+    Optional<ReceiverAction> longest =
+        pauses.stream()
+            .filter(one -> one.untilMillis() > nowMillis)
+            .max(Comparator.comparingLong(ReceiverAction::untilMillis));
+    if (longest.isPresent()) {
+      ReceiverAction pause = longest.get();
       siteSource
           .health()
           .blocklisted(
-              SmtpReply.parse(pause.get().reply()),
-              pausingHost(pause.get(), hosts),
-              Duration.ofMillis(Math.max(0, leftMillis)),
-              now);
+              SmtpReply.parse(pause.reply()),
+              pausingHost(pause, hosts),
+              Duration.ofMillis(pause.untilMillis() - nowMillis),
+              nanoClock.getAsLong());
+      siteSource.witnesses().onPaused(pause.domain());
       keep(siteSource);
     }
   }
@@ -591,6 +610,7 @@ final class SiteRegistry {
   private static boolean fits(SiteSource siteSource, long nowNanos) {
     return siteSource.usable(nowNanos)
         && siteSource.connections() < siteSource.window().size()
+        && (siteSource.connections() == 0 || !siteSource.isOnTest(nowNanos))
         && siteSource.full.isEmpty()
         && (siteSource.connections() == 0 || nowNanos - siteSource.holdUntilNanos >= 0);
   }
@@ -756,7 +776,8 @@ final class SiteRegistry {
     Map.Entry<SiteKey, ReceiverPolicy> only = wanted.entrySet().iterator().next();
     SiteKey key = only.getKey();
     if (!key.equals(site.key())) {
-      if (sites.containsKey(key)) {
+      // The site of one domain has its own health of sources.
+      if (sites.containsKey(key) || !key.domain().equals(site.key().domain())) {
         return false;
       }
       sites.remove(site.key());

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
@@ -25,6 +26,7 @@ final class SiteSource implements ConnectionLimits.Claimant {
   private final Site site;
   private final Source source;
   private final SourceHealth health;
+  private final RefusalWitnesses witnesses;
   private final ConcurrencyWindow window = new ConcurrencyWindow();
   private final ClaimQueue pinned = new ClaimQueue();
   private final ArrayDeque<PooledConnection> idle = new ArrayDeque<>();
@@ -34,6 +36,9 @@ final class SiteSource implements ConnectionLimits.Claimant {
 
   /** Limits by the current assignment. */
   SiteLimits siteLimits = SiteLimits.FREE;
+
+  /** Pauses of the cluster that an accepted message ends. */
+  volatile List<ReceiverAction> testedPauses = List.of();
 
   /** Senders whose mail was refused since the last success; at most two. */
   final Set<String> refusedSenders = new HashSet<>(2);
@@ -70,7 +75,9 @@ final class SiteSource implements ConnectionLimits.Claimant {
   /** Address for whose limit the next connection waits. */
   Optional<InetAddress> awaitedAddress = Optional.empty();
 
-  SiteSource(Site site, Source source, SourceHealth health, long nowNanos) {
+  SiteSource(
+      Site site, Source source, SourceHealth health, RefusalWitnesses witnesses, long nowNanos) {
+    this.witnesses = witnesses;
     this.sinceNanos = nowNanos;
     this.holdUntilNanos = nowNanos;
     this.site = site;
@@ -88,6 +95,16 @@ final class SiteSource implements ConnectionLimits.Claimant {
 
   SourceHealth health() {
     return health;
+  }
+
+  /** Returns the last refusals of the source by all domains with these hosts. */
+  RefusalWitnesses witnesses() {
+    return witnesses;
+  }
+
+  /** Returns whether mail from this source tests if the site still blocks it. Takes no lock. */
+  boolean isOnTest(long nowNanos) {
+    return !testedPauses.isEmpty() && health.activePause(nowNanos).isEmpty();
   }
 
   /**

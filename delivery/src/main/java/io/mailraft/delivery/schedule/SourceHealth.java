@@ -1,15 +1,11 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * Health of one source at one site, shared by all zones. A source is paused if the site does not
@@ -19,7 +15,7 @@ import java.util.stream.IntStream;
  *   usable -dead-> paused -time over-> one connection tests the site
  *                    -dead-> paused; longer as the outage lasts
  *                    -works-> usable
- *   any    -blocklisted-> paused for the configured time -time over-> usable
+ *   any    -blocklisted-> paused -time over-> usable; the automatic action has the time of each test
  * </pre>
  */
 final class SourceHealth {
@@ -61,19 +57,7 @@ final class SourceHealth {
   /** Time for which a completed transaction shows that the site works. */
   private static final long TESTED_NANOS = Duration.ofMinutes(30).toNanos();
 
-  /** Different recipients whose refusals in a row show that other mail would be refused, too. */
-  static final int SEVERAL_RECIPIENTS = 3;
-
-  private static final List<ReplyCategory> CATEGORIES = List.of(ReplyCategory.values());
-  private static final int HASH_BITS = 26;
-  private static final int[] NONE = {};
-
-  /**
-   * Mailboxes that were refused since the site last accepted a message; at most several for each
-   * category. A mark has the category and a hash of the address, which would need far more memory.
-   */
-  private int[] refused = NONE;
-
+  private final RefusalWitnesses witnesses = new RefusalWitnesses();
   private volatile Optional<Pause> lastPause = Optional.empty();
   private volatile Optional<Long> testedNanos = Optional.empty();
   private volatile String localAddress = "";
@@ -103,26 +87,8 @@ final class SourceHealth {
     testedNanos = Optional.of(nowNanos);
   }
 
-  /**
-   * Counts refused mailboxes, and returns whether the site has refused several with this category
-   * since it last accepted a message.
-   */
-  synchronized boolean onRefused(ReplyCategory category, List<String> mailboxes) {
-    int number = CATEGORIES.indexOf(category);
-    long counted = Arrays.stream(refused).filter(mark -> mark >>> HASH_BITS == number).count();
-    for (int i = 0; i < mailboxes.size() && counted < SEVERAL_RECIPIENTS; i++) {
-      int mark = (number << HASH_BITS) | (mailboxes.get(i).hashCode() & ((1 << HASH_BITS) - 1));
-      if (Arrays.stream(refused).noneMatch(known -> known == mark)) {
-        refused = IntStream.concat(Arrays.stream(refused), IntStream.of(mark)).toArray();
-        counted++;
-      }
-    }
-    return counted == SEVERAL_RECIPIENTS;
-  }
-
-  /** Called when the site has accepted a message. */
-  synchronized void onDelivered() {
-    refused = NONE;
+  RefusalWitnesses witnesses() {
+    return witnesses;
   }
 
   /** Called when a host of the site did not answer. */
@@ -175,7 +141,6 @@ final class SourceHealth {
 
   /** Pauses the source because the site has blocklisted it. */
   synchronized void blocklisted(SmtpReply reply, String host, Duration pause, long nowNanos) {
-    refused = NONE;
     startPause(Cause.BLOCKLISTED, pause, reply, host, nowNanos);
   }
 

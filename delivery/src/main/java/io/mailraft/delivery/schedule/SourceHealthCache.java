@@ -10,6 +10,8 @@ import io.mailraft.delivery.route.Source;
 import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Cache of the health of sources at sites. Entries outlive the last connection. They are lost when
@@ -57,18 +59,20 @@ public final class SourceHealthCache {
    * @param current the actions that are in force now
    */
   public synchronized void follow(ReceiverActions current) {
-    List<ReceiverAction> ended =
-        pauses.stream().filter(pause -> !current.all().contains(pause)).toList();
+    List<ReceiverAction> before = pauses;
     pauses = current.pauses();
-    for (ReceiverAction pause : ended) {
-      String site = SitePattern.withoutPort(pause.site());
-      if (current.pause(pause.source(), List.of(pause.site())).isPresent()) {
-        continue; // The pause was extended.
+    Set<String> keys = pauses.stream().map(ReceiverAction::key).collect(Collectors.toSet());
+    for (ReceiverAction pause : before) {
+      if (keys.contains(pause.key())) {
+        continue;
       }
+      String site = SitePattern.withoutPort(pause.site());
+      String suffix = Site.suffix(pause.domain());
       all.asMap()
           .forEach(
               (key, health) -> {
-                if (key.source().isEmpty() || key.source().equals(pause.source())) {
+                if ((key.source().isEmpty() || key.source().equals(pause.source()))
+                    && key.site().endsWith(suffix)) {
                   health.endBlocklisting(host -> SitePattern.matches(site, host));
                 }
               });

@@ -40,9 +40,9 @@ final class TrafficMeter {
     return (int) (current % PARTS);
   }
 
-  /** Returns the sends per minute. */
+  /** Returns the sends per minute. They include refused ones that began before the meter. */
   int sentPerMinute(long nowNanos) {
-    return perMinute(sum(sent, nowNanos), nowNanos);
+    return perMinute(Math.max(sum(sent, nowNanos), sum(refused, nowNanos)), nowNanos);
   }
 
   /** Returns the sends per minute that the site did not refuse. */

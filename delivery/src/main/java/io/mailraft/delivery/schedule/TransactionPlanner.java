@@ -80,7 +80,9 @@ final class TransactionPlanner {
     Claim first = from.next().claim();
     boolean separate = returnPaths.of(first).isPresent();
     return from.take(
-        separate ? 1 : limits.recipients(site.name(), first.messageId(), recipientsMax));
+        separate
+            ? 1
+            : limits.recipients(site.name(), first.domain(), first.messageId(), recipientsMax));
   }
 
   private List<ActiveClaim> fit(

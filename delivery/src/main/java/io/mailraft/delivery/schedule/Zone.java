@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.mailraft.config.receiver.Automation;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyAction;
@@ -21,6 +22,7 @@ import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.route.MxResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.SourcePool;
+import io.mailraft.delivery.schedule.RefusalWitnesses.Reach;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
 import io.mailraft.delivery.schedule.claim.OpenClaims;
@@ -40,6 +42,7 @@ import io.mailraft.runtime.flow.Sender;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -459,7 +462,9 @@ public final class Zone
           returnSuspended(claims, suspensions.site(toSite.hostNames()).get());
       case Route.ToSite toSite -> {
         for (ActiveClaim claim : claims) {
-          Site site = sites.of(toSite, domain, claim.domainClaims().sender());
+          // An action for one domain can have started during the lookup for all domains.
+          String own = assignment.receivers().hasDomains() ? claim.claim().domain() : domain;
+          Site site = sites.of(toSite, own, claim.domainClaims().sender());
           sites.add(site, claim, nowNanos);
           arrived.computeIfAbsent(site, key -> new ArrayList<>()).add(claim);
         }
@@ -843,9 +848,9 @@ public final class Zone
    *
    * @param recipients refused recipients; none if the host refused the connection
    * @param hasOtherFamily whether the source can still try the other address family
-   * @return whether the site would refuse other mail from the source, too
+   * @return the mail from the source that the site would refuse, too
    */
-  private boolean countRefusal(
+  private Reach countRefusal(
       SiteSource siteSource,
       List<ActiveClaim> recipients,
       String host,
@@ -853,64 +858,86 @@ public final class Zone
       Classification classification,
       boolean hasOtherFamily) {
     resources.metrics().refused(name, classification.category());
-    List<String> mailboxes = mailboxes(recipients, reply);
+    long now = System.nanoTime();
+    Optional<Claim> witness = witness(recipients, reply);
+    Optional<String> domain = witness.filter(_ -> isAfterRecipient(reply)).map(Claim::domain);
+    Classification.Scope scope =
+        isAfterRecipient(reply) && domain.isEmpty()
+            ? Classification.Scope.DELIVERY
+            : classification.scope();
     // A pause would also stop the address of the other family.
-    boolean concernsOthers =
-        !(hasOtherFamily && isAboutSource(classification))
-            && switch (classification.scope()) {
-              case CONNECTION -> true;
-              case RECIPIENTS ->
-                  siteSource.health().onRefused(classification.category(), mailboxes);
-              case SENDER, DELIVERY -> false;
+    Reach reach =
+        hasOtherFamily && isAboutSource(classification)
+            ? Reach.DELIVERY
+            : switch (scope) {
+              case CONNECTION -> Reach.SITE;
+              case RECIPIENTS -> confirm(siteSource, classification, witness.orElseThrow(), now);
+              case SENDER, DELIVERY -> Reach.DELIVERY;
             };
     Optional<Sender> sender =
-        recipients.stream()
-            .filter(_ -> classification.scope() == Classification.Scope.SENDER)
-            .map(recipient -> recipient.claim().flow().sender())
-            .findFirst();
-    List<AutomationRule> rules;
-    RefusalListener.Traffic traffic;
-    String site;
+        witness.filter(_ -> scope == Classification.Scope.SENDER).map(one -> one.flow().sender());
+    List<RefusalListener.Refusal> refusals = new ArrayList<>(0);
     synchronized (lock) {
       Site refusing = siteSource.site();
-      long now = System.nanoTime();
-      refusing.traffic.onRefused(recipients.size(), now);
       TrafficMeter meter =
           sender.map(named -> refusing.trafficOf(named, now)).orElse(refusing.traffic);
-      if (meter != refusing.traffic) {
-        meter.onRefused(recipients.size(), now);
+      TrafficMeter ofDomain =
+          domain
+              .filter(_ -> sender.isEmpty())
+              .map(one -> refusing.trafficTo(one, now))
+              .orElse(meter);
+      Stream.of(refusing.traffic, meter, ofDomain)
+          .distinct()
+          .forEach(each -> each.onRefused(recipients.size(), now));
+      for (AutomationRule rule : rules(refusing, classification)) {
+        if (counts(rule, classification) && mayApply(rule, scope, reach)) {
+          refusals.add(
+              new RefusalListener.Refusal(
+                  name,
+                  // Not the other MX hosts: anybody can list those of a large receiver next to
+                  // their own.
+                  assignment.receivers().siteName(List.of(AttemptRoute.hostName(host))),
+                  siteSource.source().text(),
+                  host,
+                  reply,
+                  classification,
+                  witness.filter(_ -> scope != Classification.Scope.CONNECTION).map(Zone::mailbox),
+                  sender,
+                  // For a rule with a higher number, the cluster counts the domains.
+                  domain
+                      .filter(_ -> reach != Reach.SITE || rule.times() > 1)
+                      .map(one -> new RefusalListener.Domain(one, traffic(ofDomain, now))),
+                  rule,
+                  traffic(meter, now)));
+        }
       }
-      rules =
-          refusing.settings().get(ReceiverKey.AUTOMATION).rules(classification.category()).stream()
-              .filter(rule -> counts(rule, classification))
-              .filter(rule -> mayApply(rule, classification, concernsOthers))
-              .toList();
-      if (rules.isEmpty()) {
-        return concernsOthers;
-      }
-      // Not the other MX hosts: anybody can list those of a large receiver next to their own.
-      site = assignment.receivers().siteName(List.of(AttemptRoute.hostName(host)));
-      traffic = new RefusalListener.Traffic(meter.sentPerMinute(now), meter.acceptedPerMinute(now));
     }
-    Optional<String> mailbox =
-        classification.scope() == Classification.Scope.CONNECTION
-            ? Optional.empty()
-            : mailboxes.stream().findFirst();
-    resources
-        .refusals()
-        .onRefusal(
-            new RefusalListener.Refusal(
-                name,
-                site,
-                siteSource.source().text(),
-                host,
-                reply,
-                classification,
-                mailbox,
-                sender,
-                rules,
-                traffic));
-    return concernsOthers;
+    refusals.forEach(resources.refusals()::onRefusal);
+    return reach;
+  }
+
+  private static RefusalListener.Traffic traffic(TrafficMeter meter, long nowNanos) {
+    return new RefusalListener.Traffic(
+        meter.sentPerMinute(nowNanos), meter.acceptedPerMinute(nowNanos));
+  }
+
+  /** Returns the rules for a refusal. One that pauses the source counts as a blocklisting, too. */
+  private static List<AutomationRule> rules(Site site, Classification refusal) {
+    Automation automation = site.settings().get(ReceiverKey.AUTOMATION);
+    return Stream.concat(
+            automation.rules(refusal.category()).stream(),
+            automation.rules(ReplyCategory.IP_BLOCKLISTED).stream()
+                .filter(rule -> refusal.action() == ReplyAction.PAUSE_SOURCE && rule.endsByTest()))
+        .distinct()
+        .toList();
+  }
+
+  /** Counts the witness of a refusal, unless the mail was sent before a pause that has begun. */
+  private static Reach confirm(
+      SiteSource siteSource, Classification refusal, Claim witness, long nowNanos) {
+    return siteSource.health().activePause(nowNanos).isPresent()
+        ? Reach.DELIVERY
+        : siteSource.witnesses().onRefused(refusal.category(), witness.domain(), mailbox(witness));
   }
 
   private static boolean isAboutSource(Classification refusal) {
@@ -918,24 +945,38 @@ public final class Zone
         || refusal.action() == ReplyAction.PAUSE_SOURCE;
   }
 
-  /** Returns the mailboxes that a reply refuses: addresses in lower case, without a subaddress. */
-  private static List<String> mailboxes(List<ActiveClaim> recipients, SmtpReply reply) {
+  private static boolean isAfterRecipient(SmtpReply reply) {
+    ReplyContext.Stage stage = reply.context().stage();
+    return stage != ReplyContext.Stage.CONNECTION && stage != ReplyContext.Stage.MAIL;
+  }
+
+  /**
+   * Returns the recipient for which a reply counts. One reply is one witness, however many
+   * recipients it refuses. Empty if there is none, or if one of several domains may have written
+   * it.
+   */
+  private static Optional<Claim> witness(List<ActiveClaim> recipients, SmtpReply reply) {
     // A host that closes the connection after one RCPT has not refused the other recipients.
-    Stream<String> addresses =
-        reply.context().stage() == ReplyContext.Stage.RCPT
-            ? reply.context().recipients().stream()
-            : recipients.stream().map(recipient -> recipient.claim().recipient());
-    return addresses
-        .map(
-            address -> {
-              int plus = address.indexOf('+');
-              int at = address.lastIndexOf('@');
-              return plus > 0 && plus < at
-                  ? address.substring(0, plus) + address.substring(at)
-                  : address;
-            })
-        .map(AsciiCase::lower)
-        .toList();
+    List<Claim> refused =
+        recipients.stream()
+            .map(ActiveClaim::claim)
+            .filter(
+                claim ->
+                    recipients.size() == 1
+                        || reply.context().stage() != ReplyContext.Stage.RCPT
+                        || reply.context().recipients().contains(claim.recipient()))
+            .toList();
+    return isAfterRecipient(reply) && refused.stream().map(Claim::domain).distinct().count() > 1
+        ? Optional.empty()
+        : refused.stream().min(Comparator.comparingInt(Claim::seq));
+  }
+
+  /** Returns the address of a recipient in lower case, without a subaddress. */
+  private static String mailbox(Claim claim) {
+    String address = AsciiCase.lower(claim.recipient());
+    int plus = address.indexOf('+');
+    int at = address.lastIndexOf('@');
+    return plus > 0 && plus < at ? address.substring(0, plus) + address.substring(at) : address;
   }
 
   /** Returns whether a refusal is a reason for an automatic action. */
@@ -944,7 +985,7 @@ public final class Zone
       // A limit of one recipient says nothing about the site.
       case RATE_LIMITED ->
           refusal.action() != ReplyAction.DEFER || refusal.scope() == Classification.Scope.SENDER;
-      // One vague text, or a listed link in the message, must not pause a source for hours.
+      // One vague text, or a listed link in the message, must not pause a source.
       case IP_BLOCKLISTED ->
           refusal.action() == ReplyAction.PAUSE_SOURCE
               || rule.action() != AutomationRule.Action.PAUSE_SOURCE
@@ -957,12 +998,11 @@ public final class Zone
    * Returns false if one recipient would decide about other mail. For rules with a higher number,
    * the cluster counts each mailbox once.
    */
-  private static boolean mayApply(
-      AutomationRule rule, Classification refusal, boolean concernsOthers) {
-    return concernsOthers
+  private static boolean mayApply(AutomationRule rule, Classification.Scope scope, Reach reach) {
+    return reach != Reach.DELIVERY
         || rule.action() == AutomationRule.Action.ALERT
-        || refusal.scope() == Classification.Scope.SENDER
-        || (rule.times() > 1 && refusal.scope() == Classification.Scope.RECIPIENTS);
+        || scope == Classification.Scope.SENDER
+        || (rule.times() > 1 && scope == Classification.Scope.RECIPIENTS);
   }
 
   @Override
@@ -1020,7 +1060,11 @@ public final class Zone
 
     @Override
     public void onDelivered(List<ActiveClaim> recipients, SmtpReply reply) {
-      pooled.siteSource().health().onDelivered();
+      SiteSource siteSource = pooled.siteSource();
+      recipients.forEach(claim -> siteSource.witnesses().onDelivered(claim.claim().domain()));
+      if (siteSource.isOnTest(System.nanoTime())) {
+        siteSource.testedPauses.forEach(resources.refusals()::onTestPassed);
+      }
       AttemptRoute route = connection.route();
       recipients.forEach(claim -> resources.recorder().delivered(claim, reply, route));
     }
@@ -1051,7 +1095,7 @@ public final class Zone
       AttemptRoute route = connection.route();
       Classification classification = connection.classify(reply);
       boolean hasOtherFamily = ZoneConnections.hasOtherFamily(pooled);
-      boolean concernsOthers =
+      Reach reach =
           countRefusal(
               pooled.siteSource(), recipients, route.host(), reply, classification, hasOtherFamily);
       if (!connection.encrypted()
@@ -1073,27 +1117,39 @@ public final class Zone
             connections.onGreylisted(pooled, recipients.size());
           }
         }
-        switch (classification.action()) {
+        switch (action(classification)) {
           case BOUNCE -> outcomes.bounced(recipients, reply, route);
           case DEFER -> defer(recipients, reply, classification, outcomes);
           case SLOW_DOWN -> {
             synchronized (lock) {
-              connections.slowDown(pooled, reply, System.nanoTime());
+              connections.slowDown(pooled, reply, reach, System.nanoTime());
             }
             outcomes.deferred(recipients, reply, route);
           }
           case SWITCH_SOURCE -> outcomes.refused(switchSource(recipients, outcomes), reply, route);
           case PAUSE_SOURCE -> {
-            if (concernsOthers) {
+            if (reach == Reach.SITE && classification.action() == ReplyAction.PAUSE_SOURCE) {
               synchronized (lock) {
                 connections.onBlocklisted(pooled, recipients, reply, System.nanoTime(), outcomes);
               }
             } else {
+              if (reach == Reach.DOMAIN) {
+                resources.metrics().blocklisted(name); // The automatic action pauses the source.
+              }
               outcomes.deferred(switchSource(recipients, outcomes), reply, route);
             }
           }
         }
       }
+    }
+
+    /** Returns what follows from a refusal. The block of a source bounces no mail that tests it. */
+    private ReplyAction action(Classification refusal) {
+      boolean mayBeBlock =
+          refusal.category() == ReplyCategory.IP_BLOCKLISTED || isAboutSource(refusal);
+      return mayBeBlock && pooled.siteSource().isOnTest(System.nanoTime())
+          ? ReplyAction.PAUSE_SOURCE
+          : refusal.action();
     }
 
     /** Returns the recipients for which there is no other source. */

@@ -12,6 +12,7 @@ import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
+import io.mailraft.delivery.schedule.RefusalWitnesses.Reach;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
@@ -714,6 +715,7 @@ final class ZoneConnections {
             .limits()
             .messages(
                 siteSource.site().name(),
+                pooled.lastDomain,
                 siteSource.site().settings().get(ReceiverKey.MAX_MESSAGES_PER_CONNECTION));
     return stopping
         || scheduler.over()
@@ -752,7 +754,8 @@ final class ZoneConnections {
   private SmtpTransaction<ActiveClaim> begin(PooledConnection pooled, List<ActiveClaim> work) {
     boolean reused = pooled.transactions++ > 0;
     handovers.onWaiting(pooled.site(), System.nanoTime());
-    pooled.site().onSent(work.getFirst().claim().flow().sender(), work.size(), System.nanoTime());
+    pooled.site().onSent(work, System.nanoTime());
+    pooled.lastDomain = work.getFirst().claim().domain();
     SmtpTransaction<ActiveClaim> transaction =
         new SmtpTransaction<>(
             pooled.connection(),
@@ -1032,11 +1035,13 @@ final class ZoneConnections {
         .ifPresent(counter -> resources.permitQueues().giveBack(counter, recipients));
   }
 
-  /** Uses fewer connections to a site that asks for less mail. */
-  void slowDown(PooledConnection pooled, SmtpReply reply, long nowNanos) {
+  /** Uses fewer connections to a site that asks for less mail, if all its mail is concerned. */
+  void slowDown(PooledConnection pooled, SmtpReply reply, Reach reach, long nowNanos) {
     SiteSource siteSource = pooled.siteSource();
+    boolean concernsAll =
+        reach == Reach.SITE || (reach == Reach.DOMAIN && pooled.site().hasOneDomain());
     // A temporary refusal of MAIL has reduced the number of connections already.
-    if (pooled.mailRefusal.filter(reply::equals).isEmpty()) {
+    if (concernsAll && pooled.mailRefusal.filter(reply::equals).isEmpty()) {
       var _ = siteSource.window().failed(siteSource.connected - 1, nowNanos);
     }
   }

@@ -151,7 +151,7 @@ final class ZoneStatusReader {
       Instant since = AttemptTimer.instant(pause.get().sinceNanos());
       String reply = pause.get().reply().text();
       return pause.get().cause() == SourceHealth.Cause.BLOCKLISTED
-          ? new SiteStatus.Blocklisted(until, reply, since)
+          ? new SiteStatus.Blocklisted(until, reply, since, pausedDomain(siteSource))
           : new SiteStatus.BackingOff(until, reply, since);
     }
     Optional<SiteLimits.ConnectionCap> noShare =
@@ -176,6 +176,18 @@ final class ZoneStatusReader {
           SiteStatus.ZONE_LIMIT + zone, AttemptTimer.instant(since));
     }
     return new SiteStatus.Ready(AttemptTimer.instant(siteSource.sinceNanos()));
+  }
+
+  /** Returns the domain for which a source is paused; empty if it is paused for the whole site. */
+  private Optional<String> pausedDomain(SiteSource siteSource) {
+    Site site = siteSource.site();
+    return site.key()
+        .domain()
+        .filter(
+            _ ->
+                plan.receivers()
+                    .pauses(siteSource.source().text(), site.route().hostNames(), Optional.empty())
+                    .isEmpty());
   }
 
   private static Optional<SendPermitQueue.Entry> blocked(Site site, SiteSource siteSource) {

@@ -726,9 +726,25 @@ public final class SmtpTransaction<R extends Recipient>
     return scope != Classification.Scope.DELIVERY && scope != Classification.Scope.SENDER;
   }
 
+  /** Returns the recipient domain that may have written a reply; empty for a reply before RCPT. */
+  private Optional<String> refusingDomain(SmtpReply reply) {
+    List<String> refused = reply.context().recipients();
+    return switch (reply.context().stage()) {
+      case CONNECTION, MAIL -> Optional.empty();
+      case RCPT, DATA, CONTENT ->
+          Optional.of(
+              recipients.stream()
+                  .filter(one -> refused.contains(one.claim().recipient()))
+                  .findFirst()
+                  .orElse(recipients.getFirst())
+                  .claim()
+                  .domain());
+    };
+  }
+
   private void learnRecipients(SmtpReply reply, int most) {
     if (mayConcernSite(reply)) {
-      context.limits().learnRecipients(site, most);
+      context.limits().learnRecipients(site, refusingDomain(reply), most);
     } else {
       // The limit may be real, and the message would then be refused again and again.
       context.limits().limitMessage(site, recipients.getFirst().claim().messageId(), most);
@@ -739,7 +755,7 @@ public final class SmtpTransaction<R extends Recipient>
   private void learnMessages(SmtpReply reply) {
     boolean afterRecipient = decided || reply.context().stage() == ReplyContext.Stage.RCPT;
     if (mayConcernSite(reply) && (!afterRecipient || limit(reply) != HostLimit.NONE)) {
-      context.limits().learnMessages(site, messagesBefore);
+      context.limits().learnMessages(site, refusingDomain(reply), messagesBefore);
     }
   }
 

@@ -2,6 +2,7 @@ package io.mailraft.delivery.status;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Status of a zone's mail to one site from one source, at one moment.
@@ -84,13 +85,20 @@ public record SiteStatus(
    * The site has blocklisted the source. Claims use another source, or are deferred at once if
    * there is none.
    *
-   * @param until time at which the source is used again
+   * @param until time at which the source is tested or used again
    * @param reply reply of the site
+   * @param domain the only recipient domain that is concerned; empty for the whole site
    */
-  public record Blocklisted(Instant until, String reply, Instant since) implements Phase {
+  public record Blocklisted(Instant until, String reply, Instant since, Optional<String> domain)
+      implements Phase {
     @Override
     public String text() {
-      return "blocklisted until " + until + ": " + reply;
+      return "blocklisted"
+          + domain.map(one -> " for " + one).orElse("")
+          + ", next test at "
+          + until
+          + ": "
+          + reply;
     }
   }
 }

@@ -2,6 +2,9 @@ package io.mailraft.delivery.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
@@ -23,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A source that a site has blocklisted is paused for that site, and other sources are used. */
@@ -78,7 +82,7 @@ class BlocklistedSourceTest {
         Rig rig = Rig.to(sink.port()).connections(2).pool(Rig.preferred(A), B).start()) {
       List<Claim> claims = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        claims.addAll(rig.message("a@to.example", "b@to.example"));
+        claims.addAll(rig.message("a@to" + i + ".example", "b@to" + i + ".example"));
       }
       rig.engine.offer(claims);
       assertThat(rig.await(40)).allMatch(Outcome.Delivered.class::isInstance);
@@ -109,7 +113,7 @@ class BlocklistedSourceTest {
 
   @Test
   void where_all_sources_are_listed_the_claims_are_deferred_with_that_reason() throws Exception {
-    for (SessionStage stage : List.of(SessionStage.CONNECT, SessionStage.MAIL, SessionStage.RCPT)) {
+    for (SessionStage stage : List.of(SessionStage.CONNECT, SessionStage.MAIL)) {
       try (SmtpSink sink = sink(SinkScript.at(stage, SinkAction.reply(LISTED)));
           Rig rig = Rig.to(sink.port()).pool(A, B).start()) {
         Outcome first = rig.deliverOne();
@@ -159,10 +163,10 @@ class BlocklistedSourceTest {
   }
 
   @Test
-  void a_paused_source_has_a_reason_and_an_end() throws Exception {
-    Duration pause = Duration.ofHours(1);
+  void a_paused_source_has_a_reason_and_is_tested_after_minutes() throws Exception {
+    Duration pause = AutomationRule.FIRST_PAUSE;
     try (SmtpSink sink = sink(SinkScript.at(SessionStage.MAIL, SinkAction.reply(LISTED)));
-        Rig rig = Rig.to(sink.port()).pool(A).blocklistPause(pause).start()) {
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
       Instant start = Instant.now().minusMillis(100);
       assertThat(rig.deliverOne()).isInstanceOf(Outcome.Deferred.class);
       SiteStatus.Blocklisted off = (SiteStatus.Blocklisted) state(rig, A).phase();
@@ -196,7 +200,7 @@ class BlocklistedSourceTest {
 
   @Test
   void another_site_does_not_care() throws Exception {
-    try (SmtpSink sink = sink(toA(SessionStage.RCPT, LISTED));
+    try (SmtpSink sink = sink(toA(SessionStage.MAIL, LISTED));
         Rig rig = new Rig.Setup(Rig.zone(Optional.empty(), sink.port(), 4)).pool(A).start()) {
       assertThat(rig.deliver(rig.message("a@[127.0.0.1]")).getFirst())
           .isInstanceOf(Outcome.Deferred.class);
@@ -228,6 +232,67 @@ class BlocklistedSourceTest {
       assertThat(received).hasSizeBetween(1, 2);
       assertThat(received.stream().flatMap(message -> message.recipients().stream()))
           .containsExactlyInAnyOrder("a@to.example", "b@to.example", "c@to.example");
+    }
+  }
+
+  private static ReceiverAction pause(SmtpSink sink, Optional<String> domain, Duration left) {
+    AutomationRule rule =
+        new AutomationRule(
+            ReplyCategory.IP_BLOCKLISTED,
+            1,
+            Duration.ofMinutes(1),
+            AutomationRule.Action.PAUSE_SOURCE,
+            Optional.of(Duration.ofHours(6)),
+            Optional.empty());
+    return new ReceiverAction(
+        "key",
+        rule,
+        "",
+        "127.0.0.1:" + sink.port(),
+        A,
+        Optional.empty(),
+        LISTED,
+        0,
+        Instant.now().plus(left).toEpochMilli(),
+        Optional.empty(),
+        domain);
+  }
+
+  @Test
+  void the_pause_for_one_domain_leaves_the_other_domains_of_the_site_alone() throws Exception {
+    try (SmtpSink sink = sink(SinkScript.OBEDIENT);
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      assertThat(rig.deliverOne()).isInstanceOf(Outcome.Delivered.class);
+      rig.actions(pause(sink, Optional.of("to.example"), Duration.ofHours(1)));
+      List<Outcome> outcomes = rig.deliver(rig.message("a@to.example", "a@other.example"));
+      assertThat(outcomes.get(0).reply()).contains("All sources are blocklisted");
+      assertThat(outcomes.get(1)).isInstanceOf(Outcome.Delivered.class);
+      assertThat(rig.engine.sites("default"))
+          .anyMatch(
+              site -> site.phase().text().startsWith("blocklisted for to.example, next test at"));
+      assertThat(rig.passedTests).isEmpty();
+      rig.actions();
+      assertThat(rig.deliverOne()).isInstanceOf(Outcome.Delivered.class);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RCPT,554 5.7.1 Connection refused", "DOT,554 5.7.1 Listed by spamhaus"})
+  void a_failed_test_bounces_no_mail_and_a_passed_one_is_reported(SessionStage stage, String reply)
+      throws Exception {
+    AtomicBoolean listed = new AtomicBoolean(true);
+    SinkScript script =
+        point ->
+            listed.get() && point.stage() == stage ? SinkAction.reply(reply) : SinkAction.PROCEED;
+    try (SmtpSink sink = sink(script);
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      ReceiverAction due = pause(sink, Optional.empty(), Duration.ofSeconds(-1));
+      rig.actions(due);
+      assertThat(rig.deliverOne()).isInstanceOf(Outcome.Deferred.class);
+      assertThat(rig.passedTests).isEmpty();
+      listed.set(false);
+      assertThat(rig.deliverOne()).isInstanceOf(Outcome.Delivered.class);
+      assertThat(rig.passedTests).containsExactly(due);
     }
   }
 

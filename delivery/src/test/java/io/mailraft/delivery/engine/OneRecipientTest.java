@@ -17,10 +17,12 @@ import io.mailraft.testkit.SmtpSink;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One recipient decides nothing about the mail of others. */
@@ -220,7 +222,7 @@ class OneRecipientTest {
   }
 
   @Test
-  void three_recipients_in_a_row_pause_the_source() throws Exception {
+  void three_mailboxes_in_a_row_concern_their_domain_and_three_domains_the_site() throws Exception {
     try (SmtpSink sink = refusing(LISTED);
         Rig rig = Rig.to(sink.port()).pool(A).start()) {
       for (String local : List.of("a", "b", "good", "c", "d")) {
@@ -228,9 +230,54 @@ class OneRecipientTest {
       }
       assertThat(rig.refusals).isEmpty();
       assertThat(send(rig, "e@to.example")).isInstanceOf(Outcome.Deferred.class);
-      assertThat(rig.refusals).hasSize(1);
+      assertThat(rig.refusals.remove().domain().orElseThrow().name()).isEqualTo("to.example");
+      assertThat(send(rig, "good@other.example")).isInstanceOf(Outcome.Delivered.class);
+      for (String domain : List.of("a.example", "b.example", "c.example")) {
+        assertThat(rig.refusals).isEmpty();
+        assertThat(send(rig, "ada@" + domain)).isInstanceOf(Outcome.Deferred.class);
+      }
+      assertThat(rig.refusals.remove().domain()).isEmpty();
       assertThat(send(rig, "good@to.example").reply()).contains("All sources are blocklisted");
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      value = SessionStage.class,
+      names = {"RCPT", "DATA", "DOT"})
+  void one_refusal_that_names_the_source_pauses_nothing(SessionStage stage) throws Exception {
+    AtomicBoolean refuses = new AtomicBoolean(true);
+    SinkScript script =
+        point ->
+            point.stage() == stage && refuses.getAndSet(false)
+                ? SinkAction.reply("550 5.7.1 " + BLOCK)
+                : SinkAction.PROCEED;
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(received::add).withScript(script));
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
+      assertThat(
+              rig.deliver(rig.message("a@to.example", "b@to.example", "c@to.example")).getFirst())
+          .isInstanceOf(Outcome.Deferred.class);
+      assertOtherMailFlows(rig);
+    }
+  }
+
+  @Test
+  void a_limit_after_rcpt_applies_to_its_domain_until_other_domains_confirm_it() throws Exception {
+    try (SmtpSink sink = refusing("452 4.5.3 Too many recipients");
+        Rig rig = Rig.to(sink.port()).start()) {
+      for (String domain : List.of("@a.example", "@b.example", "@c.example")) {
+        assertThat(transactionsForTwo(rig, "good@to.example")).isOne();
+        var _ = rig.deliver(rig.message("good" + domain, "ada" + domain));
+        assertThat(transactionsForTwo(rig, "good" + domain)).isEqualTo(2);
+      }
+      assertThat(transactionsForTwo(rig, "good@to.example")).isEqualTo(2);
+    }
+  }
+
+  private int transactionsForTwo(Rig rig, String recipient) throws InterruptedException {
+    received.clear();
+    var _ = rig.deliver(rig.message(recipient, recipient));
+    return received.size();
   }
 
   @Test
@@ -242,7 +289,9 @@ class OneRecipientTest {
       dns.mx("to.example", 10, "mx.stranger.example")
           .mx("to.example", 20, "a.large.example")
           .address("mx.stranger.example", "127.0.0.1");
-      assertThat(send(rig, "ada@to.example")).isInstanceOf(Outcome.Deferred.class);
+      for (String local : List.of("a", "b", "c")) {
+        assertThat(send(rig, local + "@to.example")).isInstanceOf(Outcome.Deferred.class);
+      }
       assertThat(rig.refusals)
           .extracting(Refusal::site)
           .containsExactly("mx.stranger.example:" + sink.port());
@@ -262,7 +311,15 @@ class OneRecipientTest {
             .mx(domain, 20, "b".repeat(60) + ".large.example")
             .address("mx." + domain, "127.0.0.1");
       }
-      assertThat(send(rig, "ada@an.example")).isInstanceOf(Outcome.Deferred.class);
+      for (String domain : List.of("x.example", "y.example", "an.example")) {
+        if (!domain.equals("an.example")) {
+          dns.mx(domain, 10, "mx.an.example")
+              .mx(domain, 20, "a".repeat(60) + ".large.example")
+              .mx(domain, 20, "b".repeat(60) + ".large.example");
+        }
+        assertThat(send(rig, "ada@" + domain)).isInstanceOf(Outcome.Deferred.class);
+      }
+      assertThat(send(rig, "good@an.example").reply()).contains("All sources are blocklisted");
       assertThat(send(rig, "good@c0.example")).isInstanceOf(Outcome.Delivered.class);
     }
   }

@@ -54,7 +54,8 @@ class RefusalListenerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "RCPT,554 5.7.1 Client host blocked using zen.spamhaus.org,1",
+    "MAIL,554 5.7.1 Client host blocked using zen.spamhaus.org,1",
+    "RCPT,554 5.7.1 Client host blocked using zen.spamhaus.org,0",
     "RCPT,554 5.7.1 Connection refused,0",
     "DOT,554 5.7.1 Listed by spamhaus; see our page,0",
     "RCPT,450 4.7.1 Too many messages from you,1",

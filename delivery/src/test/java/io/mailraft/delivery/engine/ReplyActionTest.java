@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ShippedRules;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.testkit.SessionStage;
@@ -112,13 +113,15 @@ class ReplyActionTest {
   @Test
   void a_rule_can_pause_a_source_after_a_refusal_of_the_content() throws Exception {
     try (SmtpSink sink = sink(refusesA(SessionStage.DOT, "550 5.7.1 Not today"));
-        Rig rig = Rig.to(sink.port()).pool(Rig.preferred(A), B).start()) {
+        Rig rig = Rig.to(sink.port()).pool(A).start()) {
       use(rig, "{ match: not today, action: pause_source }");
-      assertThat(rig.deliver(rig.message("a@to.example", "b@to.example", "c@to.example")))
-          .allMatch(Outcome.Delivered.class::isInstance);
-      assertThat(rig.engine.sites("default"))
-          .filteredOn(site -> site.phase() instanceof SiteStatus.Blocklisted)
-          .extracting(SiteStatus::source)
+      for (String local : List.of("a", "b", "c")) {
+        assertThat(rig.deliver(rig.message(local + "@to.example")))
+            .allMatch(Outcome.Deferred.class::isInstance);
+      }
+      assertThat(rig.refusals)
+          .filteredOn(refusal -> refusal.rule().endsByTest())
+          .extracting(RefusalListener.Refusal::source)
           .containsExactly(A);
     }
   }
@@ -128,16 +131,21 @@ class ReplyActionTest {
       throws Exception {
     try (SmtpSink sink =
             sink(
-                SinkScript.atRecipient(
-                    "last@to.example", SinkAction.reply("550 Sender frequency limited")));
+                point ->
+                    point.argument().startsWith("last")
+                        ? SinkAction.reply("550 Sender frequency limited")
+                        : SinkAction.PROCEED);
         Rig rig = Rig.to(sink.port()).connections(8).start()) {
       for (int i = 0; i < 50; i++) {
         rig.engine.offer(rig.message("a" + i + "@to.example"));
       }
       assertThat(rig.await(50)).allMatch(Outcome.Delivered.class::isInstance);
       int window = rig.engine.sites("default").getFirst().window();
-      assertThat(rig.deliver(rig.message("last@to.example")).getFirst())
-          .isInstanceOf(Outcome.Deferred.class);
+      for (int i = 0; i < 3; i++) {
+        assertThat(rig.engine.sites("default").getFirst().window()).isGreaterThanOrEqualTo(window);
+        assertThat(rig.deliver(rig.message("last" + i + "@to.example")).getFirst())
+            .isInstanceOf(Outcome.Deferred.class);
+      }
       assertThat(rig.engine.sites("default").getFirst().window()).isLessThan(window);
     }
   }

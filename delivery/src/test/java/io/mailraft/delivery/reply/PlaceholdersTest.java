@@ -253,20 +253,29 @@ class PlaceholdersTest {
       delimiter = ';',
       quoteCharacter = '`',
       value = {
-        "RCPT; a; 554 " + SOURCE + " is in an RBL; CONNECTION",
-        "RCPT; a; 554 out.from.example is in an RBL; CONNECTION",
-        "RCPT; a; 554 Client host blocked using zen.spamhaus.org; CONNECTION",
+        "RCPT; a; 554 " + SOURCE + " is in an RBL; RECIPIENTS",
+        "MAIL; a; 554 <" + SENDER + "> from " + SOURCE + " is in an RBL; CONNECTION",
+        "RCPT; a; 554 <" + SENDER + "> from " + SOURCE + " is in an RBL; RECIPIENTS",
+        "RCPT; a; 550 5.1.1 out.from.example is in an RBL; RECIPIENTS",
+        "RCPT; a; 554 Client host blocked using zen.spamhaus.org; RECIPIENTS",
+        "CONTENT; a; 550 5.7.1 "
+            + SOURCE
+            + " is in an RBL - gcdp d9443c01a7336-2a1si9 - gsmtp; DELIVERY",
         "MAIL; a; 554 Listed in an RBL; CONNECTION",
         "RCPT; a; 554 Listed in an RBL; RECIPIENTS",
-        "RCPT; a; 554 " + SOURCE + "1 is in an RBL; RECIPIENTS",
-        "RCPT; " + SOURCE + "; 554 Listed in an RBL, no mail for " + SOURCE + " now; RECIPIENTS",
+        "RCPT; a; 550 5.1.1 " + SOURCE + "1 is in an RBL; DELIVERY",
+        "RCPT; "
+            + SOURCE
+            + "; 550 5.1.1 Listed in an RBL, no mail for "
+            + SOURCE
+            + " now; DELIVERY",
         "RCPT; a; 550 5.1.1 Listed in an RBL; DELIVERY",
         "MAIL; a; 554 <" + SENDER + "> is in an RBL; DELIVERY",
         "RCPT; a; 550 Unverified: host mx.to.example said: 554 " + SOURCE + " in RBL; DELIVERY",
-        "RCPT; \"o\\ut.from.example\"; 554 In an RBL, no mail for out.from.example; RECIPIENTS",
+        "RCPT; \"o\\ut.from.example\"; 550 5.1.1 In an RBL, no mail for out.from.example; DELIVERY",
         "RCPT; \uff52\uff42\uff4c; 550 No rbl here; DELIVERY",
         "CONTENT; a; 550 failing address in \"To:\" header is: " + SOURCE + " in RBL; DELIVERY",
-        "CONTENT; a; 554 " + SOURCE + " is in an RBL; CONNECTION",
+        "CONTENT; a; 554 " + SOURCE + " is in an RBL; RECIPIENTS",
         "CONTENT; a; 554 [" + SOURCE + "] Not this one, http://a.example/rbl; DELIVERY",
         "CONTENT; a; 554 Bad subject \"" + SOURCE + " is in an RBL\"; DELIVERY"
       })
@@ -311,8 +320,8 @@ class PlaceholdersTest {
         "550 5.7.1 Forbidden file name {}.exe; DELIVERY",
         "550 Not allowed, filename={}.exe; DELIVERY",
         "554 5.7.1 Spam Subject: {}; DELIVERY",
-        "550 5.7.1 <file@to.example>: {}; CONNECTION",
-        "550 5.7.1 {}, and no attachment was read; CONNECTION"
+        "550 5.7.1 <file@to.example>: {}; RECIPIENTS",
+        "550 5.7.1 {}, and no attachment was read; RECIPIENTS"
       })
   void a_repeated_file_name_or_subject_pauses_no_source(String reply, Classification.Scope scope) {
     String text = reply.replace("{}", SOURCE + " blocked using zen.spamhaus.org");

@@ -3,11 +3,13 @@ package io.mailraft.delivery.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.delivery.schedule.RefusalWitnesses.Reach;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,23 +48,43 @@ class SourceHealthTest {
 
   @Test
   void i13_the_addresses_of_refused_mailboxes_are_not_kept() {
-    SourceHealth health = new SourceHealth();
-    WeakReference<String> mailbox = refuse(health, 1);
+    RefusalWitnesses witnesses = new RefusalWitnesses();
+    WeakReference<String> mailbox = refuse(witnesses, 1);
 
     System.gc();
 
     assertThat(mailbox.get()).isNull();
-    assertThat(health.onRefused(ReplyCategory.OTHER, List.of("b@example.com", "b@example.com")))
-        .isFalse();
-    assertThat(health.onRefused(ReplyCategory.RATE_LIMITED, List.of("c@example.com"))).isFalse();
-    assertThat(health.onRefused(ReplyCategory.OTHER, List.of("c@example.com", "d@example.com")))
-        .isTrue();
+    assertThat(refuse(witnesses, "b@example.com")).isEqualTo(Reach.DELIVERY);
+    assertThat(refuse(witnesses, "b@example.com")).isEqualTo(Reach.DELIVERY);
+    assertThat(witnesses.onRefused(ReplyCategory.RATE_LIMITED, "example.com", "c@example.com"))
+        .isEqualTo(Reach.DELIVERY);
+    assertThat(refuse(witnesses, "c@example.com")).isEqualTo(Reach.DOMAIN);
   }
 
-  private static WeakReference<String> refuse(SourceHealth health, int number) {
+  private static WeakReference<String> refuse(RefusalWitnesses witnesses, int number) {
     String mailbox = number + "@example.com";
-    assertThat(health.onRefused(ReplyCategory.OTHER, List.of(mailbox))).isFalse();
+    assertThat(refuse(witnesses, mailbox)).isEqualTo(Reach.DELIVERY);
     return new WeakReference<>(mailbox);
+  }
+
+  private static Reach refuse(RefusalWitnesses witnesses, String mailbox) {
+    return witnesses.onRefused(
+        ReplyCategory.OTHER, mailbox.substring(mailbox.indexOf('@') + 1), mailbox);
+  }
+
+  @Test
+  void a_site_is_concerned_if_three_registered_domains_refuse_and_none_accepts() {
+    RefusalWitnesses witnesses = new RefusalWitnesses();
+    for (String domain : List.of("a.example.com", "b.example.com", "example.com", "example.net")) {
+      assertThat(refuse(witnesses, "ada@" + domain)).isEqualTo(Reach.DELIVERY);
+    }
+    witnesses.onDelivered("other.example");
+    assertThat(refuse(witnesses, "ada@example.org")).isEqualTo(Reach.DELIVERY);
+    assertThat(refuse(witnesses, "bob@example.net")).isEqualTo(Reach.DELIVERY);
+    assertThat(refuse(witnesses, "eve@example.net")).isEqualTo(Reach.DOMAIN);
+    assertThat(refuse(witnesses, "ada@example.com")).isEqualTo(Reach.SITE);
+    witnesses.onPaused(Optional.empty());
+    assertThat(refuse(witnesses, "eve@example.net")).isEqualTo(Reach.DELIVERY);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.mailraft.node.adapter;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.route.DefaultSources;
@@ -36,22 +37,36 @@ public final class RefusalAdapter implements RefusalListener {
 
   @Override
   public void onRefusal(Refusal refusal) {
-    AutomaticActions.Traffic traffic =
-        new AutomaticActions.Traffic(
-            refusal.traffic().sentPerMinute(), refusal.traffic().acceptedPerMinute());
-    for (AutomationRule rule : refusal.rules()) {
-      queue
-          .actions()
-          .onRefusal(
-              withDuration(rule),
-              refusal.zone(),
-              refusal.site(),
-              refusal.source().equals(DefaultSources.ANY) ? unnamedSource(self) : refusal.source(),
-              refusal.reply().text(),
-              refusal.mailbox(),
-              refusal.sender(),
-              traffic);
-    }
+    Optional<AutomaticActions.RefusingDomain> domain =
+        refusal
+            .domain()
+            .map(one -> new AutomaticActions.RefusingDomain(one.name(), traffic(one.traffic())));
+
+    queue
+        .actions()
+        .onRefusal(
+            withDuration(refusal.rule()),
+            refusal.zone(),
+            refusal.site(),
+            nameInCluster(refusal.source()),
+            refusal.reply().text(),
+            refusal.mailbox(),
+            refusal.sender(),
+            domain,
+            traffic(refusal.traffic()));
+  }
+
+  private static AutomaticActions.Traffic traffic(Traffic traffic) {
+    return new AutomaticActions.Traffic(traffic.sentPerMinute(), traffic.acceptedPerMinute());
+  }
+
+  private String nameInCluster(String source) {
+    return source.equals(DefaultSources.ANY) ? unnamedSource(self) : source;
+  }
+
+  @Override
+  public void onTestPassed(ReceiverAction pause) {
+    queue.actions().onTestPassed(pause, nameInCluster(pause.source()));
   }
 
   @Override

@@ -8,9 +8,11 @@ import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.EndActionsRequest;
 import io.mailraft.api.admin.EndActionsResponse;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.Target;
+import io.mailraft.api.admin.WhyRequest;
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.harness.InTier;
@@ -53,9 +55,12 @@ class RefusingReceiverTest {
   private static final String CLOSED = "127.0.2.23";
   private static final String OPEN = "127.0.2.24";
   private static final String WARMING = "127.0.2.25";
+  private static final String SHARED = "127.0.2.27";
   private static final String NEW_ADDRESS = "127.0.2.26";
 
   private final AtomicBoolean blocks = new AtomicBoolean(true);
+  private final AtomicBoolean hostedBlocks = new AtomicBoolean(true);
+  private final AtomicInteger receivedByShared = new AtomicInteger();
   private final AtomicBoolean limits = new AtomicBoolean(true);
   private final AtomicInteger askedAtLimited = new AtomicInteger();
   private final AtomicInteger receivedByLimited = new AtomicInteger();
@@ -86,7 +91,16 @@ class RefusingReceiverTest {
                         ? SinkAction.reply(BUSY)
                         : SinkAction.PROCEED),
             sink(WARMING, receivedByWarming, SinkScript.OBEDIENT),
-            sink(OPEN, openRecipients));
+            sink(OPEN, openRecipients),
+            sink(
+                SHARED,
+                receivedByShared,
+                point ->
+                    point.stage() == SessionStage.RCPT
+                            && point.argument().endsWith("@hosted.example")
+                            && hostedBlocks.get()
+                        ? SinkAction.reply("554 5.7.1 Client host blocked using zen.spamhaus.org")
+                        : SinkAction.PROCEED));
     node =
         TestNode.in(directory)
             .node("addresses: [127.0.0.1, %s]".formatted(NEW_ADDRESS))
@@ -103,7 +117,10 @@ class RefusingReceiverTest {
             recipientDomains: [warming.example]
             pool: [{ address: %s, warmup: { start: %s, perDay: [2, 2], overflow: open } }]
           open: { host: %s, port: %d }
+          shared: { host: %s, port: %d, recipientDomains: [hosted.example, neighbor.example] }
         receivers:
+          hosted.example:
+            automation: [{ when: ip_blocklisted, do: pause_source, for: 5s }]
           limited.example:
             automation: [{ when: temporary_system, times: 5, within: 10s, do: slow_down, for: 4s }]
           blocking.example:
@@ -123,7 +140,9 @@ class RefusingReceiverTest {
                         NEW_ADDRESS,
                         LocalDate.ofInstant(InstantSource.system().instant(), ZoneOffset.UTC),
                         OPEN,
-                        sinks.get(4).port()));
+                        sinks.get(4).port(),
+                        SHARED,
+                        sinks.get(5).port()));
   }
 
   private static SmtpSink sink(String address, AtomicInteger count, SinkScript script)
@@ -266,6 +285,40 @@ class RefusingReceiverTest {
     assertThat(response.getEndedList()).containsExactly(action);
     Await.until(TIMEOUT, "both messages arrived", () -> receivedByBlocking.get() == 2);
     assertThat(actions(BLOCKING)).isEmpty();
+  }
+
+  @Test
+  void a_domain_pauses_a_source_only_for_itself_and_until_a_test_passes() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      var _ = send("user" + i + "@hosted.example");
+    }
+    AutomaticAction action = awaitAction(SHARED);
+    assertThat(action.getRecipientDomain()).isEqualTo("hosted.example");
+    assertThat(action.getEndsByTest()).isTrue();
+    var _ = send("ada@neighbor.example");
+    Await.until(TIMEOUT, "the other domain has its mail", () -> receivedByShared.get() == 1);
+    String id = send("user3@hosted.example").replaceAll("(?s).*\"id\":\"(\\w+)\".*", "$1");
+    Await.until(
+        TIMEOUT,
+        "why names the pause",
+        () -> why(id).contains("127.0.0.1 is paused for hosted.example; next test at"));
+    Await.until(
+        TIMEOUT,
+        "a test has failed",
+        () -> actions(SHARED).getFirst().getUntilMillis() > action.getUntilMillis());
+    hostedBlocks.set(false);
+    Await.until(TIMEOUT, "all mail arrived", () -> receivedByShared.get() == 5);
+    assertThat(events(SHARED)).hasSize(2).last().asString().contains("has accepted mail");
+  }
+
+  private String why(String id) {
+    try {
+      return node.admin()
+          .call(QueueAdminGrpc.getWhyMethod(), WhyRequest.newBuilder().setId(id).build(), TIMEOUT)
+          .toString();
+    } catch (AdminException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private long deferred(String zone) {

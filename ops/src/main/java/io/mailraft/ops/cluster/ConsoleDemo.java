@@ -22,6 +22,7 @@ import io.mailraft.api.admin.StatisticsGrpc;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.ops.cluster.SampleFigures.Customer;
 import io.mailraft.testkit.PeerCertificate;
 import io.mailraft.testkit.cluster.Await;
@@ -184,9 +185,8 @@ public final class ConsoleDemo implements AutoCloseable {
   }
 
   /**
-   * Lets one receiver refuse some mail as spam, and then report a blocklist. Afterwards the
-   * receiver accepts mail again, as if the address were delisted. So the block does not return
-   * after the visitor has ended it.
+   * Lets one receiver refuse some mail as spam, and then report a blocklist. The receiver also
+   * refuses the tests of the address, until {@link #followDelisting}.
    */
   private void causeBlock(AdminClient admin) throws InterruptedException, TimeoutException {
     Customer sender = SampleFigures.CARELESS;
@@ -199,9 +199,34 @@ public final class ConsoleDemo implements AutoCloseable {
     String source = SampleFigures.BLOCKED_SOURCE;
     receivers.beginRefusals(
         "554 5.7.1 Client host [" + source + "] blocked using dnsbl.example.net");
-    sendRequired(sender, "reader@" + SampleFigures.BLOCKING_DOMAIN, subject(sender));
+    // Enough for one of the nodes to see the refusals of several mailboxes.
+    for (int i = 0; i <= NODES * (AutomationRule.CONFIRMING_MAILBOXES - 1); i++) {
+      sendRequired(sender, "member" + i + "@" + SampleFigures.BLOCKING_DOMAIN, subject(sender));
+    }
     awaitBlock(admin);
-    receivers.endRefusals();
+  }
+
+  /** Lets the receiver accept the address after the visitor has ended the block. */
+  private void followDelisting() {
+    if (!receivers.isRefusing()) {
+      return;
+    }
+    try (AdminClient admin = cluster.nodes().get(random.nextInt(NODES)).adminClient()) {
+      if (admin
+          .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), SILENCE_MAX)
+          .getActionsList()
+          .stream()
+          .noneMatch(ConsoleDemo::isBlock)) {
+        receivers.endRefusals();
+      }
+    } catch (AdminException _) {
+      // The visitor has stopped this node. The next call asks another one.
+    }
+  }
+
+  private static boolean isBlock(AutomaticAction action) {
+    return action.getAction().equals("pause_source")
+        && action.getSource().equals(SampleFigures.BLOCKED_SOURCE);
   }
 
   private static void awaitBlock(AdminClient admin) throws InterruptedException, TimeoutException {
@@ -209,7 +234,7 @@ public final class ConsoleDemo implements AutoCloseable {
     awaitAction(
         admin,
         "source " + source + " is paused for " + SampleFigures.BLOCKING_RECEIVER,
-        action -> action.getAction().equals("pause_source") && action.getSource().equals(source));
+        ConsoleDemo::isBlock);
   }
 
   private static void awaitState(AdminClient admin, String recipient, String state)
@@ -364,6 +389,7 @@ public final class ConsoleDemo implements AutoCloseable {
    * visitor intends.
    */
   public void sendMail() throws InterruptedException {
+    followDelisting();
     for (Customer customer : SampleFigures.CUSTOMERS) {
       int percent = random.nextInt(100);
       boolean isUnknown =

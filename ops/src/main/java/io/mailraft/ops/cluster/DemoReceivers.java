@@ -12,6 +12,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The Internet of the demo, on loopback: a name server, and a proxy that leads connections to all
@@ -33,6 +35,10 @@ final class DemoReceivers implements AutoCloseable {
   private final ServerSocket proxy =
       new ServerSocket(0, BACKLOG, InetAddress.ofLiteral("127.0.0.1"));
   private volatile Optional<String> refusal = Optional.empty();
+
+  /** Open connections from the blocked source. */
+  private final Set<Long> fromBlockedSource = ConcurrentHashMap.newKeySet();
+
   private final SmtpSink sink =
       SmtpSink.start(SmtpSink.Options.of(_ -> {}).withScript(this::answer));
 
@@ -65,7 +71,10 @@ final class DemoReceivers implements AutoCloseable {
     return sink.port();
   }
 
-  /** Makes {@link SampleFigures#BLOCKING_RECEIVER} refuse all recipients with a reply. */
+  /**
+   * Makes {@link SampleFigures#BLOCKING_RECEIVER} refuse the mail of the blocked source with a
+   * reply.
+   */
   void beginRefusals(String reply) {
     refusal = Optional.of(reply);
   }
@@ -75,13 +84,25 @@ final class DemoReceivers implements AutoCloseable {
     refusal = Optional.empty();
   }
 
+  boolean isRefusing() {
+    return refusal.isPresent();
+  }
+
   private SinkAction answer(SessionPoint point) {
+    if (point.stage() == SessionStage.EHLO
+        && point.argument().equals(name(SampleFigures.BLOCKED_SOURCE))) {
+      fromBlockedSource.add(point.connection());
+    } else if (point.stage() == SessionStage.QUIT) {
+      fromBlockedSource.remove(point.connection());
+    }
     if (point.stage() != SessionStage.RCPT) {
       return SinkAction.PROCEED;
     }
     String recipient = point.argument();
     Optional<String> reply = refusal;
-    if (reply.isPresent() && recipient.endsWith("@" + SampleFigures.BLOCKING_DOMAIN)) {
+    if (reply.isPresent()
+        && fromBlockedSource.contains(point.connection())
+        && recipient.endsWith("@" + SampleFigures.BLOCKING_DOMAIN)) {
       return SinkAction.reply(reply.get());
     }
     if (recipient.startsWith(UNKNOWN)) {

@@ -206,6 +206,9 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
     if (action.getUntilMillis() == 0) {
       return action.getAccount().isEmpty() ? "a node serves the zone" : "an operator ends it";
     }
+    if (action.getEndsByTest()) {
+      return "test with the first mail after " + ConsoleText.time(action.getUntilMillis());
+    }
     return action.getRate().isEmpty()
         ? ConsoleText.time(action.getUntilMillis())
         : "recovers step by step";

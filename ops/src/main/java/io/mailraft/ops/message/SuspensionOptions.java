@@ -83,6 +83,11 @@ public final class SuspensionOptions {
               ? action.getAction().replace('_', ' ')
               : "mail goes to zone " + action.getNextZone());
     }
+    if (!action.getRecipientDomain().isEmpty()) {
+      return effect(action.toBuilder().clearRecipientDomain().build())
+          + ", only to "
+          + action.getRecipientDomain();
+    }
     if (!action.getSender().isEmpty()) {
       return "mail from "
           + action.getSender()

@@ -107,8 +107,7 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
                     row.getReply(),
                     row.getSinceMillis(),
                     row.getUntilMillis(),
-                    Optional.of(row.getSender())
-                        .filter(text -> !text.isEmpty())
-                        .map(Sender::parse)));
+                    Optional.of(row.getSender()).filter(text -> !text.isEmpty()).map(Sender::parse),
+                    Optional.of(row.getDomain()).filter(domain -> !domain.isEmpty())));
   }
 }

@@ -14,6 +14,11 @@ import java.util.Optional;
 final class ActionDisplacement {
   private static final int LABELS = 2;
 
+  /** Actions for one recipient domain come first, because a site can have any number of them. */
+  private static final Comparator<StoredAction> LEAST_NEEDED =
+      Comparator.<StoredAction, Boolean>comparing(action -> action.getDomain().isEmpty())
+          .thenComparingLong(StoredAction::getUntilMillis);
+
   private ActionDisplacement() {}
 
   /**
@@ -33,7 +38,7 @@ final class ActionDisplacement {
             largest ->
                 actions.entrySet().stream()
                     .filter(action -> domain(action.getValue().getSite()).equals(largest.getKey()))
-                    .min(Comparator.comparingLong(action -> action.getValue().getUntilMillis())))
+                    .min(Map.Entry.comparingByValue(LEAST_NEEDED)))
         .map(Map.Entry::getKey);
   }
 

@@ -1,5 +1,7 @@
 package io.mailraft.queue.operation;
 
+import static io.mailraft.config.receiver.AutomationRule.FIRST_PAUSE;
+
 import io.mailraft.api.actions.AutomationRule;
 import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.api.actions.StoredAction;
@@ -26,6 +28,9 @@ final class ActionTransitions {
    */
   private static final long STEP_MILLIS = Duration.ofSeconds(10).toMillis();
 
+  /** Time by which a node may start a test earlier than the leader expects it. */
+  private static final long CLOCK_DIFFERENCE_MILLIS = 1000;
+
   private ActionTransitions() {}
 
   private static long stepEnd(long nowMillis, long durationMillis) {
@@ -42,6 +47,10 @@ final class ActionTransitions {
         && nowMillis - active.get().getChangedMillis() < RefusalWindows.SETTLING.toMillis()) {
       return active.get(); // Another leader was faster.
     }
+    boolean endsByTest = endsByTest(count.getRule());
+    if (endsByTest && active.isPresent() && nowMillis < active.get().getUntilMillis()) {
+      return active.get(); // No test has failed: the mail was sent before the pause.
+    }
     StoredAction.Builder action =
         active
             .map(StoredAction::toBuilder)
@@ -51,9 +60,17 @@ final class ActionTransitions {
             .setSite(count.getSite())
             .setSource(count.getSource())
             .setSender(count.getSender())
+            .setDomain(count.getDomain())
             .setReply(count.getReply())
             .setChangedMillis(nowMillis);
     long durationMillis = count.getRule().getDurationMillis();
+    if (endsByTest) {
+      long pauseMillis =
+          active
+              .map(before -> 2 * (before.getUntilMillis() - before.getChangedMillis()))
+              .orElse(FIRST_PAUSE.toMillis());
+      return action.setUntilMillis(nowMillis + Math.min(pauseMillis, durationMillis)).build();
+    }
     if (!count.getRule().getAction().equals(Action.SLOW_DOWN.id())) {
       return action.setUntilMillis(durationMillis == 0 ? 0 : nowMillis + durationMillis).build();
     }
@@ -68,9 +85,30 @@ final class ActionTransitions {
         .build();
   }
 
-  /** Returns whether an action ends, or its rate rises. */
+  private static boolean endsByTest(AutomationRule rule) {
+    return AutomaticActionState.rule(rule).filter(known -> known.endsByTest()).isPresent();
+  }
+
+  /**
+   * Returns an action after its site has accepted a message from its source. A report that is older
+   * than the last failed test changes nothing.
+   */
+  static StoredAction passedTest(StoredAction action, long nowMillis) {
+    return action.getEndedBy().isEmpty()
+            && action.getUntilMillis() <= nowMillis + CLOCK_DIFFERENCE_MILLIS
+        ? action.toBuilder().setEndedBy("the receiver has accepted mail from the source").build()
+        : action;
+  }
+
+  /**
+   * Returns whether an action ends, or its rate rises. Without mail for a test, a pause is
+   * forgotten after the duration of its rule.
+   */
   static boolean isTimeOver(StoredAction action, long nowMillis) {
-    return action.getUntilMillis() != 0 && action.getUntilMillis() <= nowMillis;
+    return action.getUntilMillis() != 0
+        && action.getUntilMillis() <= nowMillis
+        && (!endsByTest(action.getRule())
+            || action.getUntilMillis() + action.getRule().getDurationMillis() <= nowMillis);
   }
 
   /** Returns an action after the time that it has reached. */
@@ -90,8 +128,8 @@ final class ActionTransitions {
   }
 
   /** Returns the reason of an action, for people. */
-  static String reason(AutomationRule rule, String reply) {
-    String category = AutomaticActionState.when(rule);
+  static String reason(AutomationRule rule, String domain, String reply) {
+    String category = AutomaticActionState.when(rule) + (domain.isEmpty() ? "" : " at " + domain);
     String time = Durations.format(Duration.ofMillis(rule.getWithinMillis()));
     if (!rule.getOutage().isEmpty()) {
       return "%s for %s: %s".formatted(category, time, reply);
@@ -115,10 +153,17 @@ final class ActionTransitions {
             .setAccount(sender.userName())
             .setCategory(action.getRule().getCategory());
     return kind == ClusterEventKind.ACTION_ENDED
-        ? event.setText(action.getEndedBy()).build()
+        ? event
+            .setText(
+                action.getEndedBy()
+                    + (action.getDomain().isEmpty() ? "" : " (at " + action.getDomain() + ")"))
+            .build()
         : event
-            .setText(reason(action.getRule(), action.getReply()))
-            .setUntilMillis(action.getRatePerMinute() > 0 ? 0 : action.getUntilMillis())
+            .setText(reason(action.getRule(), action.getDomain(), action.getReply()))
+            .setUntilMillis(
+                action.getRatePerMinute() > 0 || endsByTest(action.getRule())
+                    ? 0
+                    : action.getUntilMillis())
             .build();
   }
 }

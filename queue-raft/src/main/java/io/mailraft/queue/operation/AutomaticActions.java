@@ -123,6 +123,13 @@ public final class AutomaticActions implements AutoCloseable {
   public record Traffic(int sent, int accepted) {}
 
   /**
+   * Recipient domain that has refused mail after RCPT or the content.
+   *
+   * @param traffic traffic of this node to the domain
+   */
+  public record RefusingDomain(String name, Traffic traffic) {}
+
+  /**
    * Counts a refusal for a rule. Does not block.
    *
    * @param zone zone of the refused mail
@@ -131,6 +138,8 @@ public final class AutomaticActions implements AutoCloseable {
    * @param mailbox refused recipient; empty if the refusal concerns the connection
    * @param named sender that the refusal names. Actions other than an alert then concern only this
    *     sender
+   * @param domain recipient domain that actions other than an alert concern, until other domains
+   *     confirm the refusal; empty if it concerns the site
    */
   public void onRefusal(
       AutomationRule rule,
@@ -140,6 +149,7 @@ public final class AutomaticActions implements AutoCloseable {
       String reply,
       Optional<String> mailbox,
       Optional<Sender> named,
+      Optional<RefusingDomain> domain,
       Traffic traffic) {
     String sender = named.filter(_ -> rule.action() != Action.ALERT).map(Sender::text).orElse("");
     boolean unknownSender = named.isPresent() && sender.isEmpty() && rule.action() != Action.ALERT;
@@ -151,11 +161,12 @@ public final class AutomaticActions implements AutoCloseable {
         rule.action() == Action.PAUSE_SOURCE && !sender.isEmpty() ? Action.SUSPEND : rule.action();
     boolean ofSource = action == Action.PAUSE_SOURCE;
     // Repeated refusals of one recipient must not change the delivery of other mail.
+    // For a rule with one refusal, the node has counted the mailboxes, except those of a sender.
+    boolean countsMailboxes =
+        action != Action.ALERT && (rule.times() > 1 || (!sender.isEmpty() && domain.isPresent()));
     List<Long> mailboxes =
-        mailbox.filter(_ -> rule.times() > 1 && rule.action() != Action.ALERT).stream()
-            .map(AutomaticActions::hash)
-            .toList();
-    reporter.add(
+        mailbox.filter(_ -> countsMailboxes).stream().map(AutomaticActions::hash).toList();
+    RefusalCount.Builder count =
         RefusalCount.newBuilder()
             .setRule(AutomaticActionState.stored(rule).toBuilder().setAction(action.id()))
             .setSender(sender)
@@ -166,7 +177,29 @@ public final class AutomaticActions implements AutoCloseable {
             .addAllMailboxes(mailboxes)
             .setReply(shortened(reply))
             .setSentPerMinute(traffic.sent())
-            .setAcceptedPerMinute(traffic.accepted())
+            .setAcceptedPerMinute(traffic.accepted());
+    if (domain.isPresent() && action != Action.ALERT) {
+      count
+          .setDomain(domain.get().name())
+          .setDomainSentPerMinute(domain.get().traffic().sent())
+          .setDomainAcceptedPerMinute(domain.get().traffic().accepted());
+    }
+    reporter.add(count.build());
+  }
+
+  /**
+   * Ends a pause, because its site has accepted a message from its source. Does not block.
+   *
+   * @param source source of the pause, by its name in the cluster
+   */
+  public void onTestPassed(ReceiverAction pause, String source) {
+    reporter.add(
+        RefusalCount.newBuilder()
+            .setRule(AutomaticActionState.stored(pause.rule()))
+            .setSite(pause.site())
+            .setSource(source)
+            .setDomain(pause.domain().orElse(""))
+            .setTestPassed(true)
             .build());
   }
 
@@ -210,7 +243,9 @@ public final class AutomaticActions implements AutoCloseable {
           () -> {
             waitingBytes.addAndGet(-report.getSerializedSize());
             for (RefusalCount count : report.getCountsList()) {
-              if (count.getRule().getOutage().isEmpty()) {
+              if (count.getTestPassed()) {
+                endPause(count);
+              } else if (count.getRule().getOutage().isEmpty()) {
                 countRefusals(report.getNode(), count);
               } else {
                 countAttempts(count);
@@ -224,6 +259,14 @@ public final class AutomaticActions implements AutoCloseable {
     Optional<RefusalWindows.Reached> reached = windows.add(node, count, System.nanoTime());
     if (reached.isPresent()) {
       start(reached.get().count());
+    }
+  }
+
+  private void endPause(RefusalCount count) throws QueueException {
+    if (inForce(count).isPresent()) {
+      long now = clock.millis();
+      var _ =
+          change(key(count), current -> current.map(one -> ActionTransitions.passedTest(one, now)));
     }
   }
 
@@ -257,9 +300,9 @@ public final class AutomaticActions implements AutoCloseable {
     String kind = outage.isEmpty() ? count.getRule().getAction() : outage;
     String key = String.join("/", count.getSite(), kind, count.getZone(), count.getSource());
     // A hash, because names of accounts and domains are too long for a key.
-    return count.getSender().isEmpty()
-        ? key
-        : key + "/" + Long.toHexString(hash(count.getSender()));
+    String scope =
+        count.getSender() + (count.getDomain().isEmpty() ? "" : " to " + count.getDomain());
+    return scope.isEmpty() ? key : key + "/" + Long.toHexString(hash(scope));
   }
 
   /** Starts the actions for outages that have lasted long enough, and ends needless ones. */
@@ -389,12 +432,14 @@ public final class AutomaticActions implements AutoCloseable {
   }
 
   private void suspend(RefusalCount count, AutomationRule rule) throws QueueException {
-    String reason = ActionTransitions.reason(count.getRule(), count.getReply());
+    String reason = ActionTransitions.reason(count.getRule(), count.getDomain(), count.getReply());
     long until = clock.millis() + rule.duration().orElseThrow().toMillis();
-    SuspensionTarget site =
-        new SuspensionTarget(Kind.SITE, SitePattern.withoutPort(count.getSite()));
-    if (suspensions.find(site).isEmpty() && suspensions.suspend(site, AUTHOR, reason, until)) {
-      LOG.warn("suspended target=\"{}\" author={} reason=\"{}\"", site, AUTHOR, reason);
+    SuspensionTarget target =
+        count.getDomain().isEmpty()
+            ? new SuspensionTarget(Kind.SITE, SitePattern.withoutPort(count.getSite()))
+            : new SuspensionTarget(Kind.DOMAIN, count.getDomain());
+    if (suspensions.find(target).isEmpty() && suspensions.suspend(target, AUTHOR, reason, until)) {
+      LOG.warn("suspended target=\"{}\" author={} reason=\"{}\"", target, AUTHOR, reason);
       events.add(
           AddClusterEvent.newBuilder()
               .setKind(ClusterEventKind.ACTION_STARTED)

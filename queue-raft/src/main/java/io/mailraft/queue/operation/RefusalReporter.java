@@ -35,7 +35,9 @@ public final class RefusalReporter {
     sum.setRefusals(sum.getRefusals() + count.getRefusals())
         .setReply(count.getReply())
         .setSentPerMinute(count.getSentPerMinute())
-        .setAcceptedPerMinute(count.getAcceptedPerMinute());
+        .setAcceptedPerMinute(count.getAcceptedPerMinute())
+        .setDomainSentPerMinute(count.getDomainSentPerMinute())
+        .setDomainAcceptedPerMinute(count.getDomainAcceptedPerMinute());
     if (mailboxes < MAILBOXES_MAX) {
       sum.addAllMailboxes(count.getMailboxesList());
       mailboxes += count.getMailboxesCount();
@@ -55,6 +57,8 @@ public final class RefusalReporter {
         .clearReply()
         .clearSentPerMinute()
         .clearAcceptedPerMinute()
+        .clearDomainSentPerMinute()
+        .clearDomainAcceptedPerMinute()
         .build();
   }
 

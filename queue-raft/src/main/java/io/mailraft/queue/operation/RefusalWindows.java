@@ -2,6 +2,7 @@ package io.mailraft.queue.operation;
 
 import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.value.DomainName;
 import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -65,6 +66,10 @@ final class RefusalWindows {
     private final long number = ++lastWindow;
     private final ArrayDeque<Part> parts = new ArrayDeque<>();
     private final Map<Integer, Traffic> traffic = new HashMap<>();
+
+    /** Time of the last refusal by the hash of a registered domain, the oldest first. */
+    private final SequencedMap<Integer, Long> domains = new LinkedHashMap<>(4);
+
     private long refusals;
     private Optional<Long> settledNanos = Optional.empty();
   }
@@ -85,17 +90,67 @@ final class RefusalWindows {
   }
 
   /**
-   * Adds refusals.
+   * Adds refusals. Those of a recipient domain count only for this domain, until enough domains of
+   * the site have refused mail within the time of the rule.
    *
    * @param node number of the node that reports them
    * @return present if the number of the rule is reached; the count then starts again
    */
   Optional<Reached> add(int node, RefusalCount count, long nowNanos) {
-    Window window = windows.computeIfAbsent(RefusalReporter.key(count), key -> new Window());
+    if (count.getDomain().isEmpty()) {
+      return add(node, count, true, nowNanos);
+    }
+    // For a rule with one refusal, the node has looked for other domains.
+    if (count.getRule().getTimes() > 1) {
+      RefusalCount ofSite = count.toBuilder().clearDomain().build();
+      boolean isConfirmed = confirm(window(ofSite), count, nowNanos);
+      Optional<Reached> reached = add(node, ofSite, isConfirmed, nowNanos);
+      if (isConfirmed) {
+        return reached;
+      }
+    }
+    return add(
+        node,
+        count.toBuilder()
+            .setSentPerMinute(count.getDomainSentPerMinute())
+            .setAcceptedPerMinute(count.getDomainAcceptedPerMinute())
+            .build(),
+        true,
+        nowNanos);
+  }
+
+  private Window window(RefusalCount count) {
+    return windows.computeIfAbsent(RefusalReporter.key(count), key -> new Window());
+  }
+
+  /** Counts the domain of refusals. Returns whether they concern the whole site. */
+  private static boolean confirm(Window site, RefusalCount count, long nowNanos) {
+    site.domains.putLast(DomainName.registered(count.getDomain()).hashCode(), nowNanos);
+    if (site.domains.size() > AutomationRule.CONFIRMING_DOMAINS) {
+      site.domains.pollFirstEntry();
+    }
+    return site.domains.size() == AutomationRule.CONFIRMING_DOMAINS
+        && nowNanos - site.domains.firstEntry().getValue() <= withinNanos(count);
+  }
+
+  private static long withinNanos(RefusalCount count) {
+    return Duration.ofMillis(count.getRule().getWithinMillis()).toNanos();
+  }
+
+  /** Returns the number of refusals that start an action. One mailbox never starts one. */
+  private static int needed(RefusalCount count) {
+    int times = count.getRule().getTimes();
+    return times == 1 && count.getMailboxesCount() > 0
+        ? AutomationRule.CONFIRMING_MAILBOXES
+        : times;
+  }
+
+  private Optional<Reached> add(int node, RefusalCount count, boolean mayAct, long nowNanos) {
+    Window window = window(count);
     if (window.settledNanos.isPresent() && nowNanos - window.settledNanos.get() < 0) {
       return Optional.empty();
     }
-    long withinNanos = Duration.ofMillis(count.getRule().getWithinMillis()).toNanos();
+    long withinNanos = withinNanos(count);
     while (!window.parts.isEmpty()
         && nowNanos - window.parts.getFirst().startNanos() > withinNanos) {
       window.refusals -= window.parts.removeFirst().refusals();
@@ -113,7 +168,7 @@ final class RefusalWindows {
     }
     window.refusals += refusals;
     window.traffic.put(node, new Traffic(count.getSentPerMinute(), count.getAcceptedPerMinute()));
-    if (window.refusals < count.getRule().getTimes() || isRare(window, count)) {
+    if (!mayAct || window.refusals < needed(count) || isRare(window, count)) {
       return Optional.empty();
     }
     RefusalCount total =

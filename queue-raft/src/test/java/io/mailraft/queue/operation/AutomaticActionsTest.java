@@ -78,6 +78,68 @@ class AutomaticActionsTest {
     assertThat(windows.add(2, same.toBuilder().addMailboxes(9).build(), 7 * SECOND)).isPresent();
   }
 
+  private static RefusalCount at(String domain, int refusals) {
+    return count(10, refusals, 50, 25).toBuilder()
+        .setDomain(domain)
+        .setDomainSentPerMinute(20)
+        .build();
+  }
+
+  @Test
+  void refusals_concern_their_domain_until_two_other_domains_confirm_them() {
+    RefusalWindows windows = new RefusalWindows(256 << 20);
+    RefusalCount alone = windows.add(1, at("example.com", 10), 0).orElseThrow().count();
+    assertThat(alone.getDomain()).isEqualTo("example.com");
+    assertThat(alone.getSentPerMinute()).isEqualTo(20);
+    assertThat(windows.add(1, at("mail.example.com", 1), SECOND)).isEmpty();
+    assertThat(windows.add(1, at("example.net", 1), SECOND)).isEmpty();
+    RefusalCount all = windows.add(2, at("example.org", 1), SECOND).orElseThrow().count();
+    assertThat(all.getDomain()).isEmpty();
+    assertThat(all.getSentPerMinute()).isEqualTo(100);
+    assertThat(windows.add(1, at("example.com", 10), 62 * SECOND).orElseThrow().count().getDomain())
+        .isEqualTo("example.com");
+  }
+
+  @Test
+  void one_mailbox_starts_no_action_for_a_sender() {
+    RefusalWindows windows = new RefusalWindows(256 << 20);
+    RefusalCount named =
+        count(1, 0, 1, 0).toBuilder().setSender("example.com").setDomain("example.net").build();
+    for (long mailbox : List.of(7L, 7L, 8L)) {
+      assertThat(windows.add(1, named.toBuilder().addMailboxes(mailbox).build(), 0)).isEmpty();
+    }
+    assertThat(windows.add(1, named.toBuilder().addMailboxes(9).build(), 0)).isPresent();
+  }
+
+  @Test
+  void a_blocklisted_source_is_tested_at_growing_intervals_until_a_test_passes() {
+    AutomationRule rule =
+        new AutomationRule(
+            ReplyCategory.IP_BLOCKLISTED,
+            1,
+            Duration.ofMinutes(1),
+            Action.PAUSE_SOURCE,
+            Optional.of(Duration.ofMinutes(10)),
+            Optional.empty());
+    RefusalCount refusal =
+        RefusalCount.newBuilder().setRule(AutomaticActionState.stored(rule)).build();
+    StoredAction pause = ActionTransitions.started(Optional.empty(), refusal, 0);
+    for (int minutes : List.of(2, 4, 8, 10, 10)) {
+      long test = pause.getUntilMillis();
+      assertThat(Duration.ofMillis(test - pause.getChangedMillis())).hasMinutes(minutes);
+      // Replies to mail that was sent before the pause are no tests.
+      assertThat(ActionTransitions.started(Optional.of(pause), refusal, test - 5000))
+          .isEqualTo(pause);
+      assertThat(ActionTransitions.passedTest(pause, test - 5000)).isEqualTo(pause);
+      assertThat(ActionTransitions.next(pause, test + 5000)).isEqualTo(pause);
+      pause = ActionTransitions.started(Optional.of(pause), refusal, test + 5000);
+    }
+    long test = pause.getUntilMillis();
+    assertThat(ActionTransitions.passedTest(pause, test).getEndedBy()).contains("accepted");
+    assertThat(ActionTransitions.next(pause, test + Duration.ofMinutes(10).toMillis()).getEndedBy())
+        .isNotEmpty();
+  }
+
   @Test
   void i13_receivers_that_do_not_fit_into_the_heap_replace_the_oldest() {
     RefusalWindows windows = new RefusalWindows(256 << 20);
@@ -166,6 +228,7 @@ class AutomaticActionsTest {
                   "192.0.2.10",
                   "451 4.7.0 Too fast",
                   Optional.of(node + i + "@example.net"),
+                  Optional.empty(),
                   Optional.empty(),
                   new AutomaticActions.Traffic(30, 20));
         }

@@ -108,7 +108,7 @@ final class AddressFamilyTest {
     try (Rig rig =
         start(
             SinkScript.at(SessionStage.CONNECT, SinkAction.CLOSE),
-            SinkScript.at(SessionStage.RCPT, SinkAction.reply(LISTED)),
+            SinkScript.at(SessionStage.MAIL, SinkAction.reply(LISTED)),
             ZonePool.Ipv6.PREFER)) {
       assertThat(deliver(rig)).isInstanceOf(Outcome.Deferred.class);
       assertThat(deliver(rig).reply()).contains("All sources are blocklisted");

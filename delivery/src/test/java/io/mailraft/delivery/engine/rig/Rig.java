@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.node.DeliveryConfig;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.receiver.Receiver;
+import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.ReceiverTable;
@@ -75,6 +77,7 @@ public final class Rig implements AutoCloseable {
   public final RecordedDemand recordedDemand;
   public final RuleClassifier classifier = new RuleClassifier();
   public final BlockingQueue<RefusalListener.Refusal> refusals = new LinkedBlockingQueue<>();
+  public final BlockingQueue<ReceiverAction> passedTests = new LinkedBlockingQueue<>();
   private final AtomicLong ids = new AtomicLong();
   public volatile LeaseCheck lease = epoch -> true;
 
@@ -103,7 +106,7 @@ public final class Rig implements AutoCloseable {
                 sink,
                 setup.permits,
                 demand,
-                refusals::add,
+                new Listener(),
                 zone -> others),
             setup.converter,
             classifier,
@@ -111,6 +114,33 @@ public final class Rig implements AutoCloseable {
     setup.feeder.ifPresent(feeder -> feeder.feeds(engine::offer));
     plan = setup.plan();
     engine.zones(Map.of("default", plan));
+  }
+
+  private final class Listener implements RefusalListener {
+    @Override
+    public void onRefusal(Refusal refusal) {
+      refusals.add(refusal);
+    }
+
+    @Override
+    public void onTestPassed(ReceiverAction pause) {
+      passedTests.add(pause);
+    }
+  }
+
+  /** Replaces the automatic actions, as the cluster does. */
+  public void actions(ReceiverAction... all) {
+    ReceiverActions actions = new ReceiverActions(List.of(all));
+    engine.follow(actions);
+    plan(
+        new ZoneAssignment(
+            plan.config(),
+            plan.connections(),
+            plan.sources(),
+            plan.elsewhere(),
+            new ReceiverResolver(plan.config(), ReceiverTable.NONE, ReceiverTable.NONE, actions),
+            plan.shares(),
+            plan.blocklistPause()));
   }
 
   private final class Journal implements OutcomeSink {
