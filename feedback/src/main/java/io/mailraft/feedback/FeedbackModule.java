@@ -189,7 +189,10 @@ public final class FeedbackModule implements AutoCloseable {
         .srs()
         .map(SrsSettings::domain)
         .filter(domain -> !postmaster.endsWith("@" + domain))
-        .map(domain -> new ReportSettings(domain, postmaster, List.of(), false));
+        .map(
+            domain ->
+                new ReportSettings(
+                    domain, postmaster, List.of(), false, ReportSettings.QUEUED_BYTES_DEFAULT));
   }
 
   /** Registers the HTTP calls for complaints and for the webhooks of accounts with a server. */

@@ -79,6 +79,7 @@ import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.ForwardedBytes;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.statistics.SenderActions;
 import io.mailraft.queue.statistics.StatisticsCollector;
@@ -889,6 +890,20 @@ public final class Queue
   @Override
   public long freeDiskBytes() {
     return disk.freeBytes();
+  }
+
+  @Override
+  public QuotaReservation chargeReturned(String account, long bytes) throws QueueException {
+    return quotaClient.takeReturned(account, bytes);
+  }
+
+  @Override
+  public long forwardedReportBytes() {
+    return replicas.shards().stream()
+        .map(shard -> replicas.groups().get(shard.number() + 1))
+        .filter(RaftGroupHandle::isReadable)
+        .mapToLong(group -> ForwardedBytes.read(group.view()))
+        .sum();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.mailraft.queue;
 
 import io.mailraft.api.log.AddReport;
+import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.submit.Notifications;
 import java.util.OptionalLong;
@@ -24,6 +25,23 @@ public interface QueueFeedback extends QueueMessages {
    * shard.
    */
   OptionalLong ledShardIndex(int shard);
+
+  /**
+   * Charges a notification or a forwarded report to the account whose mail has caused it. That has
+   * no effect on the mail that the account can submit.
+   *
+   * @param account as for {@link QueueAdmission#charge}; empty: nothing is charged
+   * @param bytes size of the message
+   * @throws QueueException with the reasons of {@link QueueAdmission#charge}, except {@code
+   *     SUSPENDED}
+   */
+  QuotaReservation chargeReturned(String account, long bytes) throws QueueException;
+
+  /**
+   * Returns the space that open mail of the listener for reports takes in all readable shards, in
+   * bytes. Reads one row of each shard.
+   */
+  long forwardedReportBytes();
 
   /** Returns whether the disk of this node will soon be too full to store mail. */
   boolean isDiskLow();

@@ -77,7 +77,7 @@ public final class QuotaRpc {
    */
   private static String shownName(QuotaCounter counter, Map<String, String> ids) {
     String id = ids.get(counter.owner());
-    if (counter.scope() != QuotaCounter.Scope.ACCOUNT || counter.key().equals(id)) {
+    if (counter.scope() == QuotaCounter.Scope.DOMAIN || counter.key().equals(id)) {
       return counter.owner();
     }
     if (counter.key().indexOf(':') > 0) {

@@ -18,9 +18,17 @@ import java.util.Set;
  * @param zones zones whose mail has signed return paths; empty: all zones, except those that log in
  *     to a provider, because providers accept only certain envelope senders
  * @param forwardToSender whether reports are forwarded to the original sender
+ * @param maxQueuedBytes limit of the open mail of the listener for reports in the cluster
  */
 public record ReportSettings(
-    String domain, String postmaster, List<String> zones, boolean forwardToSender) {
+    String domain,
+    String postmaster,
+    List<String> zones,
+    boolean forwardToSender,
+    long maxQueuedBytes) {
+  /** Default of {@link #maxQueuedBytes}. */
+  public static final long QUEUED_BYTES_DEFAULT = 1L << 30;
+
   private static final int ZONES_MAX = 1_000;
 
   public ReportSettings {
@@ -44,6 +52,7 @@ public record ReportSettings(
     Optional<String> postmaster = section.value("postmaster", MailAddress::parse);
     List<String> zones = section.list("zones", List.of(), ZONES_MAX, text -> zone(text, zoneNames));
     boolean forward = section.flag("forwardToSender", true);
+    long maxQueued = section.size("maxQueuedBytes", QUEUED_BYTES_DEFAULT, 1L << 20, 1L << 40);
     if (root.has("reports") && section.isMappingOrAbsent()) {
       if (!section.has("domain")) {
         section.refuse("domain", "missing; give a domain whose MX record leads to this cluster");
@@ -61,7 +70,7 @@ public record ReportSettings(
     }
     section.end();
     return domain.isPresent() && postmaster.isPresent()
-        ? Optional.of(new ReportSettings(domain.get(), postmaster.get(), zones, forward))
+        ? Optional.of(new ReportSettings(domain.get(), postmaster.get(), zones, forward, maxQueued))
         : Optional.empty();
   }
 

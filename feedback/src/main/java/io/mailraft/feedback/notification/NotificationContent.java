@@ -67,6 +67,7 @@ final class NotificationContent {
    * @param original the original message
    * @param seqs sequence numbers of the deliveries
    * @param expireAfter age at which the first delivery fails
+   * @param mayReturnBody whether the quota of the account allows to return the body
    */
   record Parameters(
       NotificationKind kind,
@@ -74,7 +75,8 @@ final class NotificationContent {
       StoredMessage original,
       List<Integer> seqs,
       Deliveries deliveries,
-      Duration expireAfter) {}
+      Duration expireAfter,
+      boolean mayReturnBody) {}
 
   NotificationContent(Output output) {
     this.output = output;
@@ -176,13 +178,19 @@ final class NotificationContent {
     }
   }
 
+  /** Returns whether the sender has asked for the body, and the message is small enough. */
+  static boolean isBodyReturned(StoredMessage original) {
+    return original.getEnvelope().getReturned().equals("FULL")
+        && original.getBodyBytes() <= RETURNED_BYTES_MAX;
+  }
+
   private void original(Parameters parameters, OriginalMessage message, boolean utf8)
       throws QueueException, InvalidContentException, HookException {
     Envelope envelope = parameters.original().getEnvelope();
     byte[] header = message.header();
     boolean whole =
-        envelope.getReturned().equals("FULL")
-            && parameters.original().getBodyBytes() <= RETURNED_BYTES_MAX
+        parameters.mayReturnBody()
+            && isBodyReturned(parameters.original())
             && !message.isHeaderCut();
     boolean eightBitHeader = !isAscii(header);
     if (!whole) {

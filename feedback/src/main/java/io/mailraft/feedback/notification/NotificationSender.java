@@ -23,6 +23,7 @@ import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.QueueFeedback;
+import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
@@ -203,6 +204,37 @@ public final class NotificationSender implements AutoCloseable {
       notifications.close(notification);
       return;
     }
+    QuotaReservation charge = QuotaReservation.NONE;
+    boolean withinQuota = true;
+    try {
+      charge =
+          queue.chargeReturned(
+              envelope.getUser(),
+              NotificationContent.isBodyReturned(original) ? original.getBodyBytes() : 0);
+    } catch (QueueException e) {
+      // No quota stops a notification (I2). Their number is limited by the charged recipients.
+      withinQuota = e.reason() != Reason.OVER_QUOTA && e.reason() != Reason.FORBIDDEN;
+      LOG.debug("notification not charged message={} reason={}", id, e.reason(), e);
+    }
+    boolean stored = false;
+    try {
+      store(notification, id, original, domain.get(), withinQuota);
+      stored = true;
+    } finally {
+      if (!stored) {
+        charge.giveBack(); // The next attempt is charged again.
+      }
+    }
+  }
+
+  private void store(
+      OpenNotification notification,
+      MessageId id,
+      StoredMessage original,
+      String domain,
+      boolean mayReturnBody)
+      throws QueueException, InvalidContentException, HookException {
+    Envelope envelope = original.getEnvelope();
     ClusterDocumentSettings document =
         queue
             .assignment()
@@ -240,7 +272,8 @@ public final class NotificationSender implements AutoCloseable {
                   notifications
                       .delivery(notification, seq)
                       .orElseThrow(() -> new QueueException(Reason.INVALID, "message has ended")),
-              expireAfter(document, notification, original)),
+              expireAfter(document, notification, original),
+              mayReturnBody),
           queue.open(id),
           identity);
       message.end();
@@ -259,8 +292,7 @@ public final class NotificationSender implements AutoCloseable {
                   new ClientEnvelope(
                       "",
                       List.of(
-                          new RecipientAddress(
-                              NotificationContent.recipient(envelope), domain.get())),
+                          new RecipientAddress(NotificationContent.recipient(envelope), domain)),
                       content.eightBit(),
                       envelope.getSmtpUtf8()),
                   HookDecision.NONE)

@@ -14,10 +14,7 @@ import io.mailraft.queue.submit.Upload;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Entry point to the queue for one notification. Its record also closes the notification. Quotas do
- * not apply.
- */
+/** Entry point to the queue for one notification. Its record also closes the notification. */
 final class NotificationUploads implements MessageSubmission {
   private final Notifications notifications;
   private final OpenNotification notification;

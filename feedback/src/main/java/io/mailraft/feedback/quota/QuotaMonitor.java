@@ -41,7 +41,7 @@ public final class QuotaMonitor implements AutoCloseable {
   /** Limit of the waiting events. Further ones are raised after the next decision. */
   private static final int WAITING_MAX = 1_000;
 
-  /** Limit of the events per minute, because each account can have twelve counters. */
+  /** Limit of the events per minute, because each account can have 21 counters. */
   private static final int EVENTS_PER_MINUTE_MAX = 100;
 
   private static final long MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -88,13 +88,20 @@ public final class QuotaMonitor implements AutoCloseable {
     }
 
     AddClusterEvent event() {
-      boolean account = counter.scope() == QuotaCounter.Scope.ACCOUNT;
+      boolean account = counter.scope() != QuotaCounter.Scope.DOMAIN;
+      boolean returned = counter.scope() == QuotaCounter.Scope.RETURNED;
       boolean high = counter.unit() == Quota.Unit.HIGH_PRIORITY;
-      String consequence = high ? "messages get the priority normal" : "messages are rejected";
+      String consequence =
+          high
+              ? "messages get the priority normal"
+              : returned
+                  ? "replies are deferred and notifications are shortened"
+                  : "messages are rejected";
       String quota =
-          "the quota of %d %s per %s"
+          "the quota of %d %s%s per %s"
               .formatted(
                   grant.getLimit(),
+                  returned ? "returned " : "",
                   high ? "recipients with high priority" : QuotaCounter.word(counter.unit()),
                   QuotaCounter.word(counter.period()));
       return AddClusterEvent.newBuilder()

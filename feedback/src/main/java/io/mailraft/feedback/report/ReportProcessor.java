@@ -3,12 +3,12 @@ package io.mailraft.feedback.report;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mailraft.api.log.Envelope;
-import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.ReportKind;
-import io.mailraft.api.log.Signing;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.ingress.submission.SigningDecision;
+import io.mailraft.feedback.report.ReportForwarder.Mail;
+import io.mailraft.feedback.report.ReportForwarder.Relation;
+import io.mailraft.feedback.report.ReportForwarder.Target;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.QueueFeedback;
@@ -18,16 +18,11 @@ import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.query.MessageHistory;
-import io.mailraft.queue.submit.Upload;
-import io.mailraft.router.EmailAddresses;
-import io.mailraft.router.RoutingHeaders;
-import io.mailraft.router.RoutingInput;
 import io.mailraft.runtime.limit.WindowCounter;
 import io.mailraft.runtime.task.ComputePool;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -53,19 +48,15 @@ public final class ReportProcessor {
 
   private static final String NEVER = "NEVER";
 
-  /** Anybody can send mail to the listener, with any From field (I12). */
-  private static final Signing UNSIGNED =
-      SigningDecision.never("mail of the listener for reports is never signed");
-
   private final Supplier<Optional<ReportSettings>> settings;
   private final SignedReturnPaths returnPaths;
   private final QueueFeedback queue;
   private final ReportRecorder recorder;
-  private final ZoneChooser router;
+  private final ReportForwarder forwarder;
   private final Predicate<Envelope> isSenderGone;
   private final SrsSenders forwarded;
 
-  /** A host that knows a return path could otherwise send any amount of mail, past all quotas. */
+  /** A host that knows a return path could otherwise send any amount of mail. */
   private final WindowCounter<ReturnPath> reportsByPath =
       new WindowCounter<>(Duration.ofDays(1), System::nanoTime);
 
@@ -91,7 +82,7 @@ public final class ReportProcessor {
     this.forwarded = forwarded;
     this.queue = queue;
     this.recorder = recorder;
-    this.router = router;
+    this.forwarder = new ReportForwarder(settings, queue, router);
   }
 
   /** Delivery that a report is about, with its message. */
@@ -102,12 +93,11 @@ public final class ReportProcessor {
    *
    * @param recipient valid return path, sender of forwarded mail, or an address of the postmaster
    * @param beginning beginning of the content
-   * @param upload content, which is not committed yet
    * @return id of the forwarded mail; or of the original message, if the mail is not forwarded
    * @throws QueueException if the mail must be sent again
    */
-  MessageId process(String recipient, byte[] beginning, Envelope envelope, Upload upload)
-      throws QueueException {
+  MessageId process(String recipient, byte[] beginning, Mail mail) throws QueueException {
+    Envelope envelope = mail.envelope();
     if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
       requireDiskSpace();
       UUID senderHash =
@@ -117,7 +107,9 @@ public final class ReportProcessor {
         throw new QueueException(
             Reason.BUSY, "too much mail to " + recipient + " today, send it later");
       }
-      return forward(original.address(), envelope, upload);
+      Target target = forwarder.forwardedSender(original.address());
+      return forwarder.forward(
+          mail, target, target.causedBy().isEmpty() ? Relation.OTHER : Relation.KNOWN_DELIVERY);
     }
     ReportSettings current =
         settings
@@ -150,7 +142,7 @@ public final class ReportProcessor {
           "report without a known delivery forwarded to postmaster recipient={} message={}",
           recipient,
           path.map(found -> found.message().toString()).orElse(""));
-      return forward(current.postmaster(), envelope, upload);
+      return forwarder.forward(mail, new Target(current.postmaster(), "", ""), Relation.OTHER);
     }
     if (reportsByPath.add(path.orElseThrow()) > REPORTS_PER_DAY_MAX) {
       throw new QueueException(
@@ -174,7 +166,15 @@ public final class ReportProcessor {
     // A report repeats its message, and clients without an account can read mail without an owner.
     Envelope original = subject.get().message().envelope();
     String user = next.get().equals(original.getSender()) ? original.getUser() : "";
-    return forward(next.get(), envelope.toBuilder().setUser(user).build(), upload);
+    // An account that uses up its quota must not keep complaints from the postmaster.
+    String causedBy = read.kind() == ReportKind.COMPLAINT_REPORT ? "" : original.getUser();
+    boolean firstBounce =
+        read.kind() == ReportKind.BOUNCE_REPORT
+            && !subject.get().delivery().delivery().hasReportedBounce();
+    return forwarder.forward(
+        mail,
+        new Target(next.get(), user, causedBy),
+        firstBounce ? Relation.FIRST_BOUNCE : Relation.KNOWN_DELIVERY);
   }
 
   /**
@@ -218,35 +218,5 @@ public final class ReportProcessor {
       return unwanted ? Optional.empty() : Optional.of(sender);
     }
     return recognized ? Optional.empty() : Optional.of(settings.postmaster());
-  }
-
-  /** Queues the mail for an address, from the null sender, so that it never returns. */
-  private MessageId forward(String address, Envelope envelope, Upload upload)
-      throws QueueException {
-    String domain =
-        EmailAddresses.domainOf(address)
-            .orElseThrow(
-                () -> new QueueException(Reason.INVALID, "cannot forward a report to " + address));
-    String zone =
-        router // By the recipient, and not by headers that strangers have written.
-            .route(new RoutingInput(RoutingHeaders.NONE, "", Optional.empty(), false))
-            .decide(address, domain)
-            .zone();
-    return upload.commit(
-        envelope.toBuilder()
-            .setSender("")
-            .clearSenderDomain()
-            .clearPriority()
-            .clearUnsubscribeList()
-            .setForwardedReport(true)
-            .setSigning(UNSIGNED)
-            .build(),
-        List.of(
-            Recipient.newBuilder()
-                .setSeq(1)
-                .setAddress(address)
-                .setDomain(domain)
-                .setZone(zone)
-                .build()));
   }
 }

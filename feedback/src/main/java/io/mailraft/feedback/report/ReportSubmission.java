@@ -41,6 +41,7 @@ public final class ReportSubmission implements MessageSubmission {
 
     private byte[] beginning = new byte[0];
     private int length;
+    private long totalBytes;
 
     ReportUpload(Upload upload) {
       super(upload);
@@ -57,6 +58,7 @@ public final class ReportSubmission implements MessageSubmission {
       }
       bytes.duplicate().get(beginning, length, kept);
       length += kept;
+      totalBytes += bytes.remaining();
       upload.write(bytes);
     }
 
@@ -66,7 +68,9 @@ public final class ReportSubmission implements MessageSubmission {
     @Override
     public MessageId commit(Envelope envelope, List<Recipient> recipients) throws QueueException {
       return processor.process(
-          recipients.getFirst().getAddress(), Arrays.copyOf(beginning, length), envelope, upload);
+          recipients.getFirst().getAddress(),
+          Arrays.copyOf(beginning, length),
+          new ReportForwarder.Mail(envelope, upload, totalBytes));
     }
   }
 }

@@ -30,6 +30,9 @@ public final class QuotaClient implements AutoCloseable {
   /** Long enough for an election. */
   private static final Duration HIGH_PRIORITY_TIMEOUT = Duration.ofSeconds(3);
 
+  /** Short, because the notifications of other accounts wait meanwhile. */
+  private static final Duration RETURNED_TIMEOUT = Duration.ofSeconds(2);
+
   private final LeaderClient control;
   private final Supplier<Optional<NodeLease.Lease>> held;
   private final Supplier<Quotas> quotas;
@@ -85,8 +88,18 @@ public final class QuotaClient implements AutoCloseable {
       String text = "The From field has mailboxes of more than " + SENDER_DOMAINS_MAX + " domains";
       throw new QueueException(Reason.INVALID, text, text);
     }
+    return take(QuotaCounter.of(quotas.get(), account, senderDomains), recipients, bytes, timeout);
+  }
+
+  /** See {@link io.mailraft.queue.QueueFeedback#chargeReturned}. */
+  public QuotaReservation takeReturned(String account, long bytes) throws QueueException {
+    return take(QuotaCounter.ofReturned(quotas.get(), account), 1, bytes, RETURNED_TIMEOUT);
+  }
+
+  private QuotaReservation take(
+      Set<QuotaCounter> counters, int recipients, long bytes, Duration wait) throws QueueException {
     try {
-      return thread.reservation(account, senderDomains, recipients, bytes, timeout);
+      return thread.reservation(counters, recipients, bytes, wait);
     } catch (OverQuotaException e) {
       throw new QueueException(e);
     } catch (TimeoutException e) {

@@ -24,7 +24,7 @@ public final class OverQuotaException extends Exception {
   /** Returns one sentence for the client. It does not contain the account or domain. */
   public String words() {
     return "The "
-        + (counter.scope() == QuotaCounter.Scope.ACCOUNT ? "account" : "sender domain")
+        + (counter.scope() == QuotaCounter.Scope.DOMAIN ? "sender domain" : "account")
         + "'s quota of "
         + limit
         + " "

@@ -22,7 +22,12 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
   /** Kind of a quota's owner. */
   public enum Scope {
     ACCOUNT,
-    DOMAIN
+    DOMAIN,
+    /**
+     * Notifications and forwarded reports that the mail of an account has caused. They have the
+     * limits of the account, but counters of their own, so that strangers cannot stop its mail.
+     */
+    RETURNED
   }
 
   /** Length of a window. Windows begin with the minutes, hours and days of UTC. */
@@ -113,7 +118,7 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
 
   /** Returns the name of the account, or the domain or pattern, as the cluster document has it. */
   public String owner() {
-    return scope == Scope.ACCOUNT ? AccountIds.userName(key) : key;
+    return scope == Scope.DOMAIN ? key : AccountIds.userName(key);
   }
 
   /**
@@ -147,6 +152,16 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
     return counters;
   }
 
+  /** Returns the counters to which mail that an account has caused is charged; see {@link #of}. */
+  public static Set<QuotaCounter> ofReturned(Quotas quotas, String account) {
+    Set<QuotaCounter> counters = new LinkedHashSet<>();
+    String key = accountKey(account);
+    if (!key.isEmpty()) {
+      quotas.ofAccount(key).ifPresent(quota -> add(counters, Scope.RETURNED, key, quota));
+    }
+    return counters;
+  }
+
   /** Returns the limit in the cluster document; empty if there is none. */
   public OptionalInt limit(Quotas quotas) {
     Optional<Quota> quota =
@@ -155,6 +170,7 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
               unit == Quota.Unit.HIGH_PRIORITY
                   ? Optional.of(quotas.highPriorityOf(key))
                   : quotas.ofAccount(key);
+          case RETURNED -> quotas.ofAccount(key);
           case DOMAIN ->
               key.startsWith("*.")
                   ? Optional.ofNullable(quotas.senderDomains().get(key))

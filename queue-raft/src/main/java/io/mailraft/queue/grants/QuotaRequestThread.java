@@ -47,23 +47,14 @@ public final class QuotaRequestThread implements AutoCloseable {
   }
 
   /**
-   * Charges a message to all its quotas. If this node's shares are too small, the call waits for
+   * Charges a message to some counters. If this node's shares are too small, the call waits for
    * more units.
    *
-   * @param account account that submits the message; empty if none
    * @param recipients number of deliveries, at least 1
    * @throws OverQuotaException if a quota is exhausted, or smaller than the message
    * @throws TimeoutException if the control leader did not answer before the timeout
    * @throws ExecutionException if too many messages are already waiting
    */
-  public QuotaReservation reservation(
-      String account, Set<String> senderDomains, int recipients, long bytes, Duration timeout)
-      throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {
-    return reservation(
-        QuotaCounter.of(quotas.get(), account, senderDomains), recipients, bytes, timeout);
-  }
-
-  /** Charges a message to some counters, with the same exceptions. */
   public QuotaReservation reservation(
       Set<QuotaCounter> counters, int recipients, long bytes, Duration timeout)
       throws OverQuotaException, TimeoutException, InterruptedException, ExecutionException {

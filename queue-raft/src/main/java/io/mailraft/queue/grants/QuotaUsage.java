@@ -39,6 +39,7 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
                     // trusted client.
                     Stream.of(
                             QuotaCounter.ofHighPriority(quotas, user),
+                            QuotaCounter.ofReturned(quotas, user),
                             QuotaCounter.of(quotas, name, Set.of()),
                             QuotaCounter.of(quotas, AccountIds.unverified(name), Set.of()))
                         .flatMap(Set::stream)
@@ -49,11 +50,20 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
         .toList();
   }
 
-  /** Returns the quotas of the account with an id, including unused ones. */
+  /**
+   * Returns the quotas of the account with an id, including unused ones, except for returned mail.
+   */
   public static List<QuotaUsage> ofAccount(
       QuotaTable table, Quotas quotas, String id, long millis) {
-    return Stream.of(QuotaCounter.of(quotas, id, Set.of()), QuotaCounter.ofHighPriority(quotas, id))
+    return Stream.of(
+            QuotaCounter.of(quotas, id, Set.of()),
+            QuotaCounter.ofHighPriority(quotas, id),
+            QuotaCounter.ofReturned(quotas, id))
         .flatMap(Set::stream)
+        .filter(
+            counter ->
+                counter.scope() != QuotaCounter.Scope.RETURNED
+                    || table.row(counter.name()).isPresent())
         .flatMap(counter -> usage(table, quotas, counter, millis).stream())
         .toList();
   }

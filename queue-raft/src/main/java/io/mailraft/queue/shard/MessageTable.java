@@ -21,6 +21,7 @@ import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.ForwardedBytes;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
@@ -129,6 +130,7 @@ final class MessageTable {
             .build();
     StoredMessage positioned = timelines.accepted(id, message, rows, batch);
     batch.put(ShardKeys.MESSAGE, uploadKey, positioned.toByteArray());
+    ForwardedBytes.onStored(message, batch);
     if (!record.getEnvelope().getNotify().isEmpty()
         && stampMillis - id.millis() > DelayCheckTask.UPLOAD_MILLIS_MAX) {
       batch.put(ShardKeys.DELAY_CHECK, ShardKeys.timed(stampMillis, id), ShardKeys.NONE);
@@ -332,6 +334,7 @@ final class MessageTable {
 
   private void end(MessageId id, StoredMessage message, long stampMillis, Batch batch) {
     batch.delete(ShardKeys.MESSAGE, ShardKeys.message(id));
+    ForwardedBytes.onEnded(message, batch);
     long deliverBy = message.getEnvelope().getDeliverByMillis();
     if (deliverBy > 0) {
       batch.delete(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id));

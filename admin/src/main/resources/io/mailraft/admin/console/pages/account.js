@@ -36,8 +36,8 @@ export function Account({ route, name }) {
           <div><dt>Last used</dt><dd>${settings.lastUsedMillis > 0 ? html`<${Time} at=${settings.lastUsedMillis} />` : "never"}</dd></div>
         `}
         ${quotas
-          .filter((use) => use.scope === "account")
-          .map((use) => html`<div><dt>Quota of ${words(use.unit)} per ${use.period}</dt><dd>${number(use.used)} of ${number(use.limit)}</dd></div>`)}
+          .filter((use) => use.scope !== "domain")
+          .map((use) => html`<div><dt>Quota of ${use.scope === "returned" ? "returned " : ""}${words(use.unit)} per ${use.period}</dt><dd>${number(use.used)} of ${number(use.limit)}</dd></div>`)}
       </dl>
     `}
     <${Restrictions} suspension=${isSuspension} action=${isAction} />

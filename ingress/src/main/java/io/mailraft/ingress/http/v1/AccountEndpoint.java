@@ -70,6 +70,7 @@ public final class AccountEndpoint implements BlockingCalls.Call {
       KeyEndpoints.time(
           quotas
               .addObject()
+              .put("scope", QuotaCounter.word(usage.counter().scope()))
               .put("unit", QuotaCounter.word(usage.counter().unit()))
               .put("period", QuotaCounter.word(usage.counter().period()))
               .put("limit", usage.limit())

@@ -84,6 +84,18 @@ public final class CountJournal {
   /** Counts a delivery of a new message. */
   public void accepted(Envelope envelope, String zone, Batch batch) {
     tally(envelope, zone, "", "", batch).counts().add(Counter.ACCEPTED, 1);
+    // In counters of their own, so that rules for harmful senders do not see this mail.
+    if (envelope.hasNotification()) {
+      countCaused(envelope.getUser(), Counter.NOTIFICATIONS, zone, batch);
+    } else if (envelope.getForwardedReport()) {
+      countCaused(envelope.getCausedBy(), Counter.FORWARDED_REPORTS, zone, batch);
+    }
+  }
+
+  private void countCaused(String user, Counter counter, String zone, Batch batch) {
+    tally(Envelope.newBuilder().setUser(user).build(), zone, "", "", batch)
+        .counts()
+        .add(counter, 1);
   }
 
   /**

@@ -22,7 +22,7 @@ public final class Counts {
   /** Number of the ranges of times to delivery. */
   public static final int TIMES = TIMES_SECONDS.length + 1;
 
-  private static final int FIRST_TRUSTED = 12;
+  private static final int FIRST_TRUSTED = 14;
 
   private static final int FIRST_TIME = FIRST_TRUSTED + 3;
 
@@ -46,7 +46,9 @@ public final class Counts {
     SUPPRESSED(8),
     BYTES(9),
     WITH_TLS(10),
-    WITH_SIGNATURE(11);
+    WITH_SIGNATURE(11),
+    NOTIFICATIONS(12),
+    FORWARDED_REPORTS(13);
 
     private final int position;
 

@@ -154,6 +154,9 @@ public final class ShardKeys {
   /** Key in {@link #SHARD_STATE}: an {@code Entry} with all records that were skipped. */
   static final byte[] SKIPPED = "skipped".getBytes(StandardCharsets.UTF_8);
 
+  /** Key in {@link #SHARD_STATE}: see {@link ForwardedBytes}, a long. */
+  static final byte[] FORWARDED_BYTES = "forwarded-bytes".getBytes(StandardCharsets.UTF_8);
+
   private static final int ID = MessageId.BYTES;
   private static final int NOTIFICATION_BYTES = Long.BYTES + ID + 1 + Integer.BYTES;
   private static final int EVENT_BYTES = ID + Long.BYTES + Integer.BYTES;
