@@ -19,6 +19,11 @@ tests:
       - { series: 'mailraft_delivery_outcomes_total{zone="bulk", outcome="deferred"}', values: '0+30x90' }
       - { series: 'mailraft_delivery_outcomes_total{zone="bulk", outcome="bounced"}', values: '0+6x90' }
       - { series: 'mailraft_delivery_blocklistings_total{zone="bulk"}', values: '3x90' }
+      - { series: 'mailraft_harmful_senders{instance="n1", when="volume", action="alert"}', values: '0x90' }
+      - { series: 'mailraft_reports_total{kind="complaint", result="trusted"}', values: '0+0.3x90' }
+      - { series: 'mailraft_reports_total{kind="complaint", result="unassigned"}', values: '0+0.1x90' }
+      - { series: 'mailraft_reports_total{kind="bounce", result="untrusted"}', values: '0+10x90' }
+      - { series: 'mailraft_reports_total{kind="bounce", result="unassigned"}', values: '0+1x90' }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 34m, exp_samples: [] }
       - { expr: 'ALERTS', eval_time: 80m, exp_samples: [] }
@@ -104,6 +109,23 @@ tests:
           - { labels: '{alertname="MailraftBounceRateHigh"}', value: 1 }
           - { labels: '{alertname="MailraftMailDeferred"}', value: 1 }
           - { labels: '{alertname="MailraftSourceBlocklisted"}', value: 1 }
+
+  - name: an account harms the pool, recipients complain, and reports cannot be assigned
+    interval: 1m
+    input_series:
+      - { series: 'mailraft_harmful_senders{instance="n1", when="complaints", action="suspend"}', values: '0x10 1x80' }
+      - { series: 'mailraft_harmful_senders{instance="n2", when="complaints", action="suspend"}', values: '0x10 1x80' }
+      - { series: 'mailraft_delivery_outcomes_total{zone="bulk", outcome="delivered"}', values: '0+600x90' }
+      - { series: 'mailraft_reports_total{kind="complaint", result="untrusted"}', values: '0+1x90' }
+      - { series: 'mailraft_reports_total{kind="complaint", result="unassigned"}', values: '0+1x90' }
+      - { series: 'mailraft_reports_total{kind="other", result="unassigned"}', values: '0+1x90' }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{alertname="MailraftComplaintRateHigh"}', value: 1 }
+          - { labels: '{alertname="MailraftHarmfulSender"}', value: 1 }
+          - { labels: '{alertname="MailraftReportsUnassigned"}', value: 1 }
 
   - name: a disk, a replica, a pool, a domain, a webhook and a hook need attention
     interval: 1m

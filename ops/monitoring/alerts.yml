@@ -132,6 +132,41 @@ groups:
           remedy: The metric mailraft_delivery_refusals_total shows the categories. For recipient_unknown, stop the campaign and clean its list; for others, read the replies in "mailraft top".
           runbook: docs/operate/alerts/bounce-rate-high.md
 
+      - alert: MailraftHarmfulSender
+        expr: max by (when, action) (mailraft_harmful_senders) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} accounts exceed the rule for {{ $labels.when }}; action: {{ $labels.action }}"
+          description: An account has a bad list, causes complaints, or sends far more than usual, perhaps with a stolen password. Receivers judge all mail of the same addresses by it.
+          remedy: "\"mailraft status\" names the account and its figures. Stop its mail with \"mailraft suspend --account NAME\", or run \"mailraft action dismiss\"."
+          runbook: docs/operate/alerts/harmful-sender.md
+
+      - alert: MailraftComplaintRateHigh
+        expr: |
+          sum(increase(mailraft_reports_total{kind="complaint", result!="unassigned"}[1d]))
+            / sum(increase(mailraft_delivery_outcomes_total{outcome="delivered"}[1d])) > 0.001
+            and sum(increase(mailraft_reports_total{kind="complaint", result!="unassigned"}[1d])) >= 10
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the delivered mail causes a complaint"
+          description: Recipients mark mail of this cluster as spam. Large receivers expect less than 0.1 %, and filter or refuse mail from 0.3 % on.
+          remedy: "\"mailraft stats --by account --from 1d\" and \"--by tag\" show whose mail it is. Stop the campaign."
+          runbook: docs/operate/alerts/complaint-rate-high.md
+
+      - alert: MailraftReportsUnassigned
+        expr: |
+          sum by (kind) (increase(mailraft_reports_total{kind!="other", result="unassigned"}[1d]))
+            / sum by (kind) (increase(mailraft_reports_total[1d])) > 0.2
+            and sum by (kind) (increase(mailraft_reports_total{result="unassigned"}[1d])) >= 10
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the {{ $labels.kind }} reports belong to no known delivery"
+          description: These reports suppress nobody and count for no account, so the statistics look better than they are.
+          remedy: Read the reports in the mailbox of the postmaster. If they concern old mail, raise queue.timeline.keep and queue.timeline.maxBytes.
+          runbook: docs/operate/alerts/reports-unassigned.md
+
       - alert: MailraftSourceBlocklisted
         expr: sum by (zone) (increase(mailraft_delivery_blocklistings_total[1h])) > 0
         labels: { severity: warning }

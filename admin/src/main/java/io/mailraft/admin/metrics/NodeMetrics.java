@@ -2,6 +2,7 @@ package io.mailraft.admin.metrics;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.config.feedback.SenderRule;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.ingress.smtp.SmtpEvents;
 import io.mailraft.ingress.submission.MessageLog;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -90,11 +92,19 @@ public final class NodeMetrics {
             "mailraft.automatic.actions",
             queue,
             q -> q.actions().active().size() + q.senderActions().active().size())
-        .description("automatic actions for refusals and outages")
+        .description("automatic actions for refusals, outages and accounts")
         .register(registry);
     Gauge.builder("mailraft.warmups.lowered", queue, NodeMetrics::loweredWarmUps)
         .description("steps of warm-ups that the last daily decision has lowered")
         .register(registry);
+    for (SenderRule.Trigger when : SenderRule.Trigger.values()) {
+      for (SenderRule.Action action : EnumSet.complementOf(EnumSet.of(SenderRule.Action.NOTHING))) {
+        Gauge.builder("mailraft.harmful.senders", queue, q -> harmfulSenders(q, when, action))
+            .description("accounts with an automatic action because of a rule for senders")
+            .tags("when", when.id(), "action", action.id())
+            .register(registry);
+      }
+    }
     Gauge.builder("mailraft.zones.suspended", queue, q -> q.cluster().targets().zones().size())
         .description("zones that an operator has suspended")
         .register(registry);
@@ -136,6 +146,15 @@ public final class NodeMetrics {
       }
     }
     faults.register(rows);
+  }
+
+  private static long harmfulSenders(
+      QueueAdministration queue, SenderRule.Trigger when, SenderRule.Action action) {
+    return queue.senderActions().active().stream()
+        .filter(one -> one.getTrigger().equals(when.id()) && one.getAction().equals(action.id()))
+        .map(one -> one.getAccount())
+        .distinct()
+        .count();
   }
 
   private static Set<String> unserved(QueueAdministration queue) {

@@ -187,6 +187,8 @@ class HarmfulSendersTest {
             status().getSuspensionsList().stream()
                 .anyMatch(one -> one.getName().equals("watched")));
 
+    String metric = "mailraft_harmful_senders{action=\"alert\",when=\"unknown_recipients\"} ";
+    assertThat(get(account("scraper", Role.READ), "/metrics").body()).contains(metric + "1");
     assertThat(mailraft("action", "dismiss", "--account", "watched", "--reason", "seen"))
         .contains("Dismissed: account watched: alert (unknown_recipients)");
     assertThat(actions("watched")).containsOnlyKeys("change_zone", "lower_priority", "suspend");
