@@ -150,6 +150,11 @@ public record Claim(
     return !isProbe() && zoneChanges < ZONE_CHANGES_MAX;
   }
 
+  /** Returns whether the delivery is a blind copy for the operator. */
+  public boolean isCopy() {
+    return flow.sender().isCopy();
+  }
+
   /** Returns whether the claim has no message and ends with the reply to RCPT. */
   public boolean isProbe() {
     return messageId.startsWith(PROBE);

@@ -26,12 +26,21 @@ public interface Message {
   List<String> recipients();
 
   /**
-   * Adds a recipient, for example for a blind copy. The header section does not change, and the
-   * sender is not notified of failures.
+   * Adds a recipient, whom the account of the message can see. The header section does not change,
+   * and the sender is not notified of failures.
    *
    * @throws IllegalArgumentException if the address is invalid, or there are too many recipients
    */
   void addRecipient(String address);
+
+  /**
+   * Adds a blind copy for the operator, for example for an archive. The account of the message
+   * neither sees nor stops it, and {@link #recipients} does not list it. An address gets one copy,
+   * also if it is a recipient.
+   *
+   * @throws IllegalArgumentException if the address is invalid, or there are too many copies
+   */
+  void addBlindCopy(String address);
 
   /**
    * Replaces the address of a recipient.

@@ -167,7 +167,11 @@ public final class ReportProcessor {
     Envelope original = subject.get().message().envelope();
     String user = next.get().equals(original.getSender()) ? original.getUser() : "";
     // An account that uses up its quota must not keep complaints from the postmaster.
-    String causedBy = read.kind() == ReportKind.COMPLAINT_REPORT ? "" : original.getUser();
+    // Its counts must not show replies to blind copies.
+    String causedBy =
+        read.kind() == ReportKind.COMPLAINT_REPORT || subject.get().delivery().delivery().getCopy()
+            ? ""
+            : original.getUser();
     boolean firstBounce =
         read.kind() == ReportKind.BOUNCE_REPORT
             && !subject.get().delivery().delivery().hasReportedBounce();
@@ -211,6 +215,7 @@ public final class ReportProcessor {
     }
     String sender = subject.message().envelope().getSender();
     if (settings.forwardToSender()
+        && !subject.delivery().delivery().getCopy()
         && !sender.isEmpty()
         && !isSenderGone.test(subject.message().envelope())) {
       boolean unwanted =

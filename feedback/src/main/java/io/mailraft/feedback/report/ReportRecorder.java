@@ -102,6 +102,9 @@ public final class ReportRecorder {
         trusted,
         report.reply(),
         known ? "" : ", timeline deleted");
+    if (delivery.delivery().getCopy()) {
+      return; // An entry would show the address to the account.
+    }
     String account = SuppressionAccounts.of(message.envelope());
     if (report.kind() == ReportKind.COMPLAINT_REPORT) {
       suppression.addComplaint(recipient, message.envelope(), id);

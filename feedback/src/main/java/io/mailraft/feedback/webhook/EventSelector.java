@@ -36,6 +36,7 @@ public final class EventSelector {
   /** Returns whether an event matches the filter. */
   public boolean matches(MessageEvent event) {
     if ((owner.isPresent() && !owner.equals(owner(event)))
+        || (event.isCopy() && (owner.isPresent() || !filter.accounts().isEmpty()))
         || !matches(filter.types(), EventNames.of(event.what()))
         || !matches(filter.accounts(), account(event))
         || (!filter.accounts().isEmpty()
@@ -76,6 +77,6 @@ public final class EventSelector {
     }
     return history.deliveries(event.message().id(), 1, MessageHistory.PAGE_MAX).stream()
         .map(ListedDelivery::delivery)
-        .anyMatch(delivery -> filter.zones().contains(delivery.getZone()));
+        .anyMatch(delivery -> !delivery.getCopy() && filter.zones().contains(delivery.getZone()));
   }
 }

@@ -48,6 +48,7 @@ final class ResendEvents {
     List<String> recipients =
         event.recipient().isEmpty()
             ? history.deliveries(event.message().id(), 1, RECIPIENTS_MAX).stream()
+                .filter(listed -> !listed.delivery().getCopy())
                 .map(listed -> listed.delivery().getAddress())
                 .toList()
             : List.of(event.recipient());

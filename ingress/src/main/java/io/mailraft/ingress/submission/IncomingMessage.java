@@ -390,7 +390,8 @@ public final class IncomingMessage implements AutoCloseable {
                 ? Set.of(signing.getDomain())
                 : senderDomains(messageHeaders, routes.input()));
     SkippedZoneLog.log(LOG, id, routes.skipped());
-    return new AcceptedMessage(id, recipients.size(), complete.bytes(), !id.equals(complete.id()));
+    return new AcceptedMessage(
+        id, mail.recipients().size(), complete.bytes(), !id.equals(complete.id()));
   }
 
   /** Returns whether the zone of a recipient takes the mail of a sender for forwarded mail. */
@@ -476,17 +477,17 @@ public final class IncomingMessage implements AutoCloseable {
       if (first.isPresent()) {
         return first.get();
       }
+      int own = (int) recipients.stream().filter(recipient -> !recipient.getCopy()).count();
       QuotaReservation reservation;
       try {
-        reservation = context.charge(envelope.getUser(), senderDomains, recipients.size(), bytes);
+        reservation = context.charge(envelope.getUser(), senderDomains, own, bytes);
       } catch (QueueException e) {
         // The first request, possibly on another node, may have used up the quota a moment ago.
         first = e.reason() == Reason.OVER_QUOTA ? complete.findOriginal() : first;
         return first.orElseThrow(() -> e);
       }
       try {
-        MessageId id =
-            complete.commit(instructions.complete(envelope, recipients.size()), recipients);
+        MessageId id = complete.commit(instructions.complete(envelope, own), recipients);
         if (!id.equals(complete.id())) {
           reservation.giveBack();
         }

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.policy.hook.HookChain;
@@ -18,6 +19,7 @@ import io.mailraft.router.ZoneDecision;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -77,7 +79,7 @@ final class RecipientRoutes {
   }
 
   /**
-   * Returns the recipients as they are stored.
+   * Returns the recipients as they are stored, followed by the blind copies that hooks have added.
    *
    * @param hooks hooks for the zone of each recipient
    * @param inspected message for these hooks; empty if there are none
@@ -90,37 +92,82 @@ final class RecipientRoutes {
     List<Recipient> recipients = new ArrayList<>(addresses.size());
     Restriction restriction = context.rules().restriction(client.user());
     for (RecipientAddress address : addresses) {
-      HookDecision own = address.decision();
-      ZoneDecision zone = zone(address, own);
-      if (inspected.isPresent() && hooks.hasRoutingHooks()) {
-        own = hooks.route(inspected.get(), address.address(), zone.zone(), own);
-        zone = zone(address, own);
-      }
-      skipped.addAll(zone.refused());
-      if (!client.rights().limits().allowsZone(zone.zone())) {
+      Route route = route(address, hooks, inspected);
+      skipped.addAll(route.zone().refused());
+      if (!client.rights().limits().allowsZone(route.zone().zone())) {
         throw SenderCheck.forbidden(
-            "The account cannot use the zone " + zone.zone() + " of this message");
+            "The account cannot use the zone " + route.zone().zone() + " of this message");
       }
-      Recipient.Builder recipient =
-          Recipient.newBuilder()
-              .setSeq(recipients.size() + 1)
-              .setAddress(address.address())
-              .setDomain(address.domain())
-              .setZone(restriction.zone().orElse(zone.zone()))
-              .setNotify(address.conditions())
-              .setOriginal(address.originalRecipient());
-      own.priority()
-          .filter(_ -> !restriction.lowPriority())
-          .map(Flows::stored)
-          .ifPresent(recipient::setPriority);
-      own.hold().or(decision::hold).ifPresent(recipient::setHeld);
-      own.discard().or(decision::discard).ifPresent(recipient::setDiscarded);
-      own.defer()
-          .ifPresent(
-              delay -> recipient.setSendAtMillis(context.clock().millis() + delay.toMillis()));
+      Recipient.Builder recipient = stored(address, route).setSeq(recipients.size() + 1);
+      restriction.zone().ifPresent(recipient::setZone);
+      if (restriction.lowPriority()) {
+        recipient.clearPriority();
+      }
       recipients.add(recipient.build());
     }
+    if (inspected.isPresent() && !inspected.get().copies().isEmpty()) {
+      // The zone that the client has named, its priority and its restrictions do not apply to
+      // copies.
+      RecipientRoutes ofCopies =
+          new RecipientRoutes(context, client, new WithoutZone(headers), sender, decision);
+      for (RecipientAddress address : inspected.get().copies()) {
+        Recipient.Builder copy = stored(address, ofCopies.route(address, hooks, inspected));
+        if (copy.getPriority() == QueuePriority.QUEUE_PRIORITY_UNSPECIFIED) {
+          copy.setPriority(QueuePriority.PRIORITY_NORMAL);
+        }
+        recipients.add(copy.setSeq(recipients.size() + 1).setCopy(true).build());
+      }
+    }
     return recipients;
+  }
+
+  /** Header fields of a message without the zone that its client has named. */
+  private record WithoutZone(RoutingHeaders headers) implements RoutingHeaders {
+    @Override
+    public Optional<String> sendingZone() {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> fromDomain() {
+      return headers.fromDomain();
+    }
+
+    @Override
+    public Map<String, String> values(Set<String> names) {
+      return headers.values(names);
+    }
+  }
+
+  /** Zone of a recipient, and what hooks have decided about this recipient. */
+  private record Route(ZoneDecision zone, HookDecision own) {}
+
+  private Route route(RecipientAddress address, HookChain hooks, Optional<HookMessage> inspected)
+      throws HookException {
+    HookDecision own = address.decision();
+    ZoneDecision zone = zone(address, own);
+    if (inspected.isPresent() && hooks.hasRoutingHooks()) {
+      own = hooks.route(inspected.get(), address.address(), zone.zone(), own);
+      zone = zone(address, own);
+    }
+    return new Route(zone, own);
+  }
+
+  private Recipient.Builder stored(RecipientAddress address, Route route) {
+    Recipient.Builder recipient =
+        Recipient.newBuilder()
+            .setAddress(address.address())
+            .setDomain(address.domain())
+            .setZone(route.zone().zone())
+            .setNotify(address.conditions())
+            .setOriginal(address.originalRecipient());
+    HookDecision own = route.own();
+    own.priority().map(Flows::stored).ifPresent(recipient::setPriority);
+    own.hold().or(decision::hold).ifPresent(recipient::setHeld);
+    own.discard().or(decision::discard).ifPresent(recipient::setDiscarded);
+    own.defer()
+        .ifPresent(delay -> recipient.setSendAtMillis(context.clock().millis() + delay.toMillis()));
+    return recipient;
   }
 
   private ZoneDecision zone(RecipientAddress address, HookDecision own) {

@@ -154,8 +154,13 @@ final class RewritingTest {
             """,
             content);
     assertThat(stored.recipients())
-        .extracting(recipient -> recipient.getAddress() + " " + recipient.getNotify())
-        .containsExactly("rcpt@example.net ", "archive@example.com NEVER");
+        .extracting(
+            recipient ->
+                recipient.getAddress() + " " + recipient.getNotify() + " " + recipient.getCopy())
+        .containsExactly(
+            "rcpt@example.net  false",
+            "archive@example.com NEVER true",
+            "Rcpt@EXAMPLE.net NEVER true");
     assertThat(stored.text()).isEqualTo(content.replace("\n", "\r\n"));
   }
 

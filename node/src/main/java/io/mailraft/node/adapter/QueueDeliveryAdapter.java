@@ -63,6 +63,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
   /** Converts claims to the type of delivery. Claims of one message share its metadata. */
   public List<Claim> claims(List<ClaimedDelivery> claimed) {
     Map<MessageId, MessageMetadata> metadata = new HashMap<>();
+    Map<MessageId, MessageMetadata> ofCopies = new HashMap<>();
     List<Claim> claims = new ArrayList<>(claimed.size());
     for (ClaimedDelivery delivery : claimed) {
       Flow flow = Flows.of(delivery.delivery());
@@ -74,7 +75,8 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               delivery.delivery().getZone(),
               delivery.delivery().getDomain(),
               delivery.delivery().getAddress(),
-              metadata.computeIfAbsent(delivery.id(), id -> metadata(delivery)),
+              (delivery.delivery().getCopy() ? ofCopies : metadata)
+                  .computeIfAbsent(delivery.id(), id -> metadata(delivery)),
               delivery.delivery().getAttempts(),
               greylistedFrom(delivery.delivery()),
               others(delivery.others()),
@@ -125,6 +127,8 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
   private MessageMetadata metadata(ClaimedDelivery delivery) {
     Envelope envelope = delivery.message().getEnvelope();
     BodyProperties body = body(envelope);
+    // The deadline and the list of the account do not apply to a blind copy.
+    boolean isCopy = delivery.delivery().getCopy();
     return new MessageMetadata(
         envelope.getSender(),
         delivery.message().getBodyBytes(),
@@ -145,9 +149,9 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
             .filter(id -> !id.isEmpty())
             .toList(),
         System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(delivery.ageMillis()),
-        deadlineNanos(delivery),
+        isCopy ? OptionalLong.empty() : deadlineNanos(delivery),
         "",
-        list(envelope));
+        isCopy ? Optional.empty() : list(envelope));
   }
 
   private static Optional<MailingList> list(Envelope envelope) {

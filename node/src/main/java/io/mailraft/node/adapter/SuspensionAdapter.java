@@ -40,7 +40,7 @@ final class SuspensionAdapter implements SuspensionCheck {
   @Override
   public boolean isSuspended(Claim claim) {
     return targets.find(Kind.DOMAIN, claim.domain()).isPresent()
-        || targets.find(Kind.ACCOUNT, claim.message().account()).isPresent();
+        || (!claim.isCopy() && targets.find(Kind.ACCOUNT, claim.message().account()).isPresent());
   }
 
   @Override

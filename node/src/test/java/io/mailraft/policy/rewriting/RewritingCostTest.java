@@ -10,7 +10,6 @@ import io.mailraft.mail.header.MimeParsers;
 import io.mailraft.plugin.Message;
 import io.mailraft.policy.hook.HookParsers;
 import io.mailraft.testkit.ThreadCost;
-import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -36,8 +35,11 @@ class RewritingCostTest {
   }
 
   private static long allocatedBytes(int conditions) throws Exception {
-    List<String> recipients = Collections.nCopies(500, "a@" + "é.".repeat(20) + "example");
-    ConditionCheck check = new ConditionCheck(HookParsers.message(), recipients);
+    Message message = HookParsers.message();
+    for (int i = 0; i < 500; i++) {
+      message.addRecipient("a" + i + "@" + "é.".repeat(20) + "example");
+    }
+    ConditionCheck check = new ConditionCheck(message);
     RuleCondition condition =
         new RuleCondition(List.of(), List.of(), List.of(DomainPattern.parse("example.org")));
     return ThreadCost.of(

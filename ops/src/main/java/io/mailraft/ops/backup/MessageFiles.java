@@ -101,7 +101,9 @@ final class MessageFiles implements AutoCloseable {
     if (!recipient.getHeld().isEmpty()) {
       return "held";
     }
-    if (envelope.getDeliverByMillis() > 0 && envelope.getDeliverByMillis() < now.toEpochMilli()) {
+    if (!recipient.getCopy()
+        && envelope.getDeliverByMillis() > 0
+        && envelope.getDeliverByMillis() < now.toEpochMilli()) {
       return "expired";
     }
     return recipient.getSendAtMillis() > now.toEpochMilli() ? "scheduled" : "";

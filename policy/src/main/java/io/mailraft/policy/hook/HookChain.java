@@ -410,7 +410,8 @@ public final class HookChain implements AutoCloseable {
           changed.recipientsMax(),
           changed.headers(),
           changed.routes(),
-          changed.decision().with(decision, hook.name()));
+          changed.decision().with(decision, hook.name()),
+          changed.copies());
     }
   }
 

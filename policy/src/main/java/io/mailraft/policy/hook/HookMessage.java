@@ -15,6 +15,7 @@ import java.util.List;
  * @param headers header section, which must only be copied
  * @param routes routes of the cluster document for the message as it was received
  * @param decision decision about the whole message
+ * @param copies blind copies for the operator, without duplicates
  */
 public record HookMessage(
     String id,
@@ -24,11 +25,12 @@ public record HookMessage(
     int recipientsMax,
     EditableHeaders headers,
     Routes routes,
-    HookDecision decision) {
+    HookDecision decision,
+    List<RecipientAddress> copies) {
 
   /**
-   * Recipients that hooks can add to a message that has as many as its listener allows. Otherwise,
-   * such a message could never get a blind copy.
+   * Recipients that hooks can add to a message that has as many as its listener allows. Also the
+   * limit of its blind copies.
    */
   public static final int ADDED_RECIPIENTS_MAX = 1_000;
 
@@ -41,5 +43,19 @@ public record HookMessage(
 
   public HookMessage {
     recipients = List.copyOf(recipients);
+    copies = List.copyOf(copies);
+  }
+
+  /** Creates a message without blind copies. */
+  public HookMessage(
+      String id,
+      Client client,
+      String sender,
+      List<RecipientAddress> recipients,
+      int recipientsMax,
+      EditableHeaders headers,
+      Routes routes,
+      HookDecision decision) {
+    this(id, client, sender, recipients, recipientsMax, headers, routes, decision, List.of());
   }
 }

@@ -24,6 +24,7 @@ final class MessageView implements Message {
   private final HookMessage before;
   private final EditableHeaders headers;
   private final RecipientEdits recipients;
+  private final RecipientEdits copies;
   private volatile String sender;
   private volatile HookDecision decision;
 
@@ -33,6 +34,7 @@ final class MessageView implements Message {
     this.sender = before.sender();
     this.decision = before.decision();
     this.recipients = new RecipientEdits(before.recipients());
+    this.copies = new RecipientEdits(before.copies());
   }
 
   /** Returns the state with all changes so far. */
@@ -45,7 +47,8 @@ final class MessageView implements Message {
         before.recipientsMax(),
         headers.copy(),
         before.routes(),
-        decision);
+        decision,
+        copies.list());
   }
 
   @Override
@@ -95,6 +98,11 @@ final class MessageView implements Message {
   @Override
   public void addRecipient(String address) {
     recipients.add(recipient(address, NEVER, "", HookDecision.NONE), before.recipientsMax());
+  }
+
+  @Override
+  public void addBlindCopy(String address) {
+    copies.add(recipient(address, NEVER, "", HookDecision.NONE), HookMessage.ADDED_RECIPIENTS_MAX);
   }
 
   @Override

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Hook that adds recipients for blind copies. Thread-safe. */
+/** Hook that adds blind copies. Thread-safe. */
 public final class BlindCopies implements HeaderHook {
   private final List<CopyRule> rules;
 
@@ -26,13 +26,12 @@ public final class BlindCopies implements HeaderHook {
     ConditionCheck check = new ConditionCheck(message);
     // Mailboxes do not distinguish upper and lower case, although the queue does.
     Set<String> served = new TreeSet<>(Comparator.comparing(AsciiCase::lower));
-    served.addAll(message.recipients());
     rules.stream()
         .filter(rule -> check.matches(rule.condition()))
         .flatMap(rule -> rule.to().stream())
         .filter(served::add)
         .toList()
-        .forEach(message::addRecipient);
+        .forEach(message::addBlindCopy);
     return Decision.CONTINUE;
   }
 }

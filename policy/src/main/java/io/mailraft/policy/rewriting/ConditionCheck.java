@@ -2,7 +2,6 @@ package io.mailraft.policy.rewriting;
 
 import com.google.common.base.Suppliers;
 import io.mailraft.config.rewriting.RuleCondition;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.plugin.Message;
@@ -25,23 +24,15 @@ final class ConditionCheck {
   /** Zones of the recipients; empty before a condition needs them. */
   private Optional<Set<String>> zones = Optional.empty();
 
-  /**
-   * @param recipients addresses that conditions on recipient domains concern
-   */
-  ConditionCheck(Message message, List<String> recipients) {
+  ConditionCheck(Message message) {
     this.message = message;
     this.senderDomain = Suppliers.memoize(() -> senderDomain(message));
     this.recipientDomains =
         Suppliers.memoize(
             () ->
-                recipients.stream()
+                message.recipients().stream()
                     .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
                     .collect(Collectors.toSet()));
-  }
-
-  /** Creates a check that concerns all recipients. */
-  ConditionCheck(Message message) {
-    this(message, message.recipients());
   }
 
   boolean matches(RuleCondition condition) {
@@ -75,12 +66,5 @@ final class ConditionCheck {
         .findFirst()
         .flatMap(FromDomain::of)
         .or(() -> EmailAddresses.domainOf(message.sender()));
-  }
-
-  /** Returns the recipients that are not in a list. The case of ASCII letters is ignored. */
-  static List<String> without(List<String> recipients, Set<String> lowerCase) {
-    return recipients.stream()
-        .filter(recipient -> !lowerCase.contains(AsciiCase.lower(recipient)))
-        .toList();
   }
 }

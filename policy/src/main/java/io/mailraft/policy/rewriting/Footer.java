@@ -1,9 +1,7 @@
 package io.mailraft.policy.rewriting;
 
-import io.mailraft.config.rewriting.CopyRule;
 import io.mailraft.config.rewriting.FooterRule;
 import io.mailraft.config.rewriting.Rewriting;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.mime.ContentType;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.ContentHook;
@@ -16,8 +14,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Hook that adds texts below messages. Messages with a DKIM signature keep their body, because the
@@ -29,19 +25,12 @@ public final class Footer implements HeaderHook, ContentHook {
   private static final String VERSION = "MIME-Version";
 
   private final List<FooterRule> rules;
-  private final Set<String> copies;
 
   /**
    * @param rewriting settings of the cluster document
    */
   public Footer(Rewriting rewriting) {
     this.rules = List.copyOf(rewriting.footers());
-    this.copies =
-        rewriting.copies().stream()
-            .map(CopyRule::to)
-            .flatMap(List::stream)
-            .map(AsciiCase::lower)
-            .collect(Collectors.toSet());
   }
 
   @Override
@@ -76,9 +65,7 @@ public final class Footer implements HeaderHook, ContentHook {
   }
 
   private List<FooterRule> matching(Message message) {
-    // An archive that gets a copy does not make a message external.
-    List<String> recipients = ConditionCheck.without(message.recipients(), copies);
-    ConditionCheck check = new ConditionCheck(message, recipients);
+    ConditionCheck check = new ConditionCheck(message);
     return rules.stream().filter(rule -> check.matches(rule.condition())).toList();
   }
 

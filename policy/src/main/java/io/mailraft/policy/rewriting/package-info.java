@@ -6,7 +6,7 @@
  * The classes implement the hooks of {@link io.mailraft.plugin}: {@link
  * io.mailraft.policy.rewriting.AddressRewriting} replaces addresses, {@link
  * io.mailraft.policy.rewriting.HeaderRules} changes header fields, {@link
- * io.mailraft.policy.rewriting.BlindCopies} adds recipients, and {@link
+ * io.mailraft.policy.rewriting.BlindCopies} adds copies, and {@link
  * io.mailraft.policy.rewriting.Footer} changes the body. {@link
  * io.mailraft.policy.rewriting.SrsRecipients} sends bounces of forwarded mail to the original
  * sender.

@@ -100,7 +100,7 @@ public final class AutomaticSuppression implements OutcomeSink {
       return;
     }
     Claim claim = bounced.claim();
-    if (!isBadAddress(claim.message().sender(), claim.recipient())) {
+    if (claim.isCopy() || !isBadAddress(claim.message().sender(), claim.recipient())) {
       return;
     }
     Optional<Suppression> entry =

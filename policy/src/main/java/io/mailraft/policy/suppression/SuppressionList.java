@@ -207,9 +207,11 @@ public final class SuppressionList implements KeyValueTable.Listener {
     return keys;
   }
 
-  /** Returns the entry that forbids the delivery of a claim. */
+  /** Returns the entry that forbids the delivery of a claim. No entry applies to a blind copy. */
   Optional<SuppressionEntry> find(Claim claim) {
-    return find(SuppressionAccounts.of(claim), listOf(claim), claim.recipient(), claim.domain());
+    return claim.isCopy()
+        ? Optional.empty()
+        : find(SuppressionAccounts.of(claim), listOf(claim), claim.recipient(), claim.domain());
   }
 
   private static String listOf(Claim claim) {

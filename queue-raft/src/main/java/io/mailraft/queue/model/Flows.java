@@ -17,6 +17,11 @@ public final class Flows {
     return new Sender(envelope.getUser(), envelope.getSenderDomain());
   }
 
+  /** Returns the sender of a new delivery. */
+  public static Sender sender(Envelope envelope, Recipient recipient) {
+    return recipient.getCopy() ? sender(envelope).ofCopies() : sender(envelope);
+  }
+
   /** Returns the flow of an open delivery. */
   public static Flow of(StoredDelivery row) {
     return new Flow(Sender.parse(row.getSender()), priority(row.getPriority()));

@@ -12,4 +12,10 @@ import io.mailraft.api.stored.StoredEvent;
  * @param what the stored event
  */
 public record MessageEvent(
-    MessageSummary message, String position, String recipient, StoredEvent what) {}
+    MessageSummary message, String position, String recipient, StoredEvent what) {
+
+  /** Returns whether the event concerns a blind copy, which only operators may know of. */
+  public boolean isCopy() {
+    return what.getSeq() > message.recipients();
+  }
+}

@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  * @param envelope data that all deliveries of the message share. Fields that only delivery needs
  *     are missing after the message has ended
  * @param contentBytes size of header section and body together, in bytes
- * @param recipients number of deliveries
+ * @param recipients number of deliveries, without blind copies
  * @param endedMillis end of the last delivery; empty while a delivery is open
  */
 public record MessageSummary(

@@ -8,6 +8,6 @@ import io.mailraft.api.log.Envelope;
  * @param id id of the message
  * @param envelope data that all deliveries of the message share
  * @param contentBytes size of header section and body together, in bytes
- * @param recipients number of deliveries, including ended ones
+ * @param recipients number of deliveries, including ended ones, without blind copies
  */
 public record OpenMessage(MessageId id, Envelope envelope, long contentBytes, int recipients) {}

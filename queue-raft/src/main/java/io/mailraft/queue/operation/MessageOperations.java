@@ -310,31 +310,30 @@ public final class MessageOperations {
     };
   }
 
-  private static List<PageBuilder.Row> rows(
-      RaftGroupHandle group, MessageId id, int from, int only) {
+  private List<PageBuilder.Row> rows(RaftGroupHandle group, MessageId id, int from, int only) {
     return new ShardReader(group.view())
         .deliveries(id, from, only == 0 ? PAGE : 1).stream()
-            .filter(row -> only == 0 || row.id().seq() == only)
+            .filter(row -> (only == 0 || row.id().seq() == only) && browser.includes(row))
             .toList();
   }
 
   /** Deliveries of a page, with the operations that were pending just before they were read. */
   private record Page(Map<DeliveryId, DeliveryOperation> pending, List<PageBuilder.Row> rows) {
-    static Page read(RaftGroupHandle group, MessageId id, int from, int only) {
-      return new Page(
-          new ShardReader(group.view()).pendingOperations(id, from, only == 0 ? PAGE : 1),
-          MessageOperations.rows(group, id, from, only));
-    }
-
     Optional<OperationKind> pendingFor(PageBuilder.Row row) {
       return Optional.ofNullable(pending.get(row.id())).map(DeliveryOperation::getKind);
     }
   }
 
+  private Page page(RaftGroupHandle group, MessageId id, int from, int only) {
+    return new Page(
+        new ShardReader(group.view()).pendingOperations(id, from, only == 0 ? PAGE : 1),
+        rows(group, id, from, only));
+  }
+
   private List<Changed> applyToPage(
       OperationRequest request, MessageId id, Shard shard, RaftGroupHandle group, int from, int seq)
       throws QueueException {
-    Page before = Page.read(group, id, from, seq);
+    Page before = page(group, id, from, seq);
     DeliveryOperation.Builder operation = request.toRecord();
     Set<DeliveryId> recorded = new HashSet<>();
     for (PageBuilder.Row row : before.rows()) {
@@ -348,7 +347,7 @@ public final class MessageOperations {
       return results(request, recorded, before);
     }
     decide(shard, Record.newBuilder().setOperation(operation).build());
-    List<Changed> changes = results(request, recorded, Page.read(group, id, from, seq));
+    List<Changed> changes = results(request, recorded, page(group, id, from, seq));
     changes.forEach(changed -> log(request.operation().text(), changed, request.reason()));
     return changes;
   }

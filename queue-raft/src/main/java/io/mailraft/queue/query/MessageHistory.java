@@ -103,15 +103,14 @@ public final class MessageHistory {
     return shard.message(id).filter(message -> filter.includes(message.getEnvelope()));
   }
 
-  private static MessageSummary summary(MessageId id, StoredMessage message) {
+  private MessageSummary summary(MessageId id, StoredMessage message) {
+    long endedMillis = filter.endedMillis(message);
     return new MessageSummary(
         id,
         message.getEnvelope(),
         message.getBodyBytes(),
-        message.getRecipients(),
-        message.getEndedMillis() == 0
-            ? OptionalLong.empty()
-            : OptionalLong.of(message.getEndedMillis()));
+        OwnerFilter.ownDeliveries(message),
+        endedMillis == 0 ? OptionalLong.empty() : OptionalLong.of(endedMillis));
   }
 
   /**
@@ -143,7 +142,7 @@ public final class MessageHistory {
       return new EventPage(List.of(), Optional.empty());
     }
     MessageSummary message = summary(id, stored.get());
-    List<TimelineReader.Event> found = shard.events(id, stored.get(), from, limit);
+    List<TimelineReader.Event> found = includedEvents(shard, id, stored.get(), from, limit);
     shard.prefetchRecipients(found);
     Map<Integer, String> recipients = new HashMap<>();
     List<MessageEvent> events =
@@ -158,6 +157,23 @@ public final class MessageHistory {
     return new EventPage(
         events,
         events.size() < limit ? Optional.empty() : Optional.of(events.getLast().position()));
+  }
+
+  /** Reads further pages in the place of the events of blind copies, so that no gap shows them. */
+  private List<TimelineReader.Event> includedEvents(
+      TimelineReader shard, MessageId id, StoredMessage message, Position after, int limit) {
+    List<TimelineReader.Event> included = new ArrayList<>();
+    List<TimelineReader.Event> page = shard.events(id, message, after, limit);
+    while (true) {
+      page.stream()
+          .filter(event -> filter.includes(message, event.details().getSeq()))
+          .limit(limit - included.size())
+          .forEach(included::add);
+      if (page.size() < limit || included.size() == limit) {
+        return included;
+      }
+      page = shard.events(id, message, page.getLast().position(), limit);
+    }
   }
 
   private static MessageEvent event(
@@ -301,14 +317,12 @@ public final class MessageHistory {
       Optional<StoredMessage> message =
           messages.computeIfAbsent(reference.message(), shard::message);
       boolean excluded = message.filter(found -> !filter.includes(found.getEnvelope())).isPresent();
-      events.add(
-          new StreamEvent(
-              reference,
-              excluded,
-              message,
-              excluded
-                  ? Optional.empty()
-                  : message.flatMap(found -> shard.event(reference, found))));
+      Optional<TimelineReader.Event> event =
+          excluded ? Optional.empty() : message.flatMap(found -> shard.event(reference, found));
+      boolean hiddenCopy =
+          event.isPresent()
+              && !filter.includes(message.orElseThrow(), event.get().details().getSeq());
+      events.add(new StreamEvent(reference, excluded || hiddenCopy, message, event));
     }
     shard.prefetchRecipients(events.stream().flatMap(read -> read.event().stream()).toList());
     return events;

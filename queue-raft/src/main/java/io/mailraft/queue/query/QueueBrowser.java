@@ -114,15 +114,25 @@ public final class QueueBrowser {
         .map(
             message ->
                 new OpenMessage(
-                    id, message.getEnvelope(), message.getBodyBytes(), message.getRecipients()));
+                    id,
+                    message.getEnvelope(),
+                    message.getBodyBytes(),
+                    OwnerFilter.ownDeliveries(message)));
   }
 
   private Optional<StoredMessage> find(Shard shard, MessageId id) {
-    return shard.message(id).filter(this::includes);
+    return shard
+        .message(id)
+        .filter(message -> includes(message) && filter.endedMillis(message) == 0);
   }
 
   private boolean includes(StoredMessage message) {
     return filter.includes(message.getEnvelope());
+  }
+
+  /** Returns whether the caller may access a delivery of a message that it may access. */
+  public boolean includes(PageBuilder.Row row) {
+    return filter.includes(row.delivery());
   }
 
   /**
@@ -190,6 +200,7 @@ public final class QueueBrowser {
       return List.of();
     }
     return rows(replicas.shards().get(id.shard())).deliveries(id, fromSeq, limit).stream()
+        .filter(this::includes)
         .map(QueueBrowser::listed)
         .toList();
   }

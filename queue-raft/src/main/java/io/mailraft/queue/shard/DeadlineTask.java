@@ -6,6 +6,7 @@ import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
@@ -77,7 +78,7 @@ final class DeadlineTask {
       return true;
     }
     DeliveryOperation.Builder operation = operation(message.get());
-    for (int seq = 1; seq <= message.get().getRecipients(); seq++) {
+    for (int seq = 1; seq <= OwnerFilter.ownDeliveries(message.get()); seq++) {
       DeliveryId delivery = new DeliveryId(id, seq);
       if (DeliveryTable.find(delivery, view)
               .filter(row -> DeliveryTable.isOpen(row.getState()))

@@ -15,6 +15,7 @@ import io.mailraft.api.stored.StoredUpload;
 import io.mailraft.queue.model.Chunk;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.Rows;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 
 /**
  * Messages of a shard: uploads in progress, open messages, and the ids of ended messages.
@@ -121,12 +123,17 @@ final class MessageTable {
         record.getRecipientsList().stream()
             .map(recipient -> row(recipient, record.getEnvelope(), stampMillis))
             .toList();
+    // In a restored message, only copies may be open.
+    boolean hasOpenOwn =
+        rows.stream().anyMatch(row -> !row.getCopy() && DeliveryTable.isOpen(row.getState()));
     StoredMessage message =
         StoredMessage.newBuilder()
             .setEnvelope(record.getEnvelope())
             .setChunks(chunks)
             .setBodyBytes(record.getBodyBytes())
             .setRecipients(rows.size())
+            .setCopies((int) rows.stream().filter(StoredDelivery::getCopy).count())
+            .setOwnEndedMillis(hasOpenOwn ? 0 : stampMillis)
             .build();
     StoredMessage positioned = timelines.accepted(id, message, rows, batch);
     batch.put(ShardKeys.MESSAGE, uploadKey, positioned.toByteArray());
@@ -136,7 +143,7 @@ final class MessageTable {
       batch.put(ShardKeys.DELAY_CHECK, ShardKeys.timed(stampMillis, id), ShardKeys.NONE);
     }
     long deliverBy = record.getEnvelope().getDeliverByMillis();
-    if (deliverBy > 0) {
+    if (deliverBy > 0 && hasOpenOwn) {
       batch.put(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id), ShardKeys.NONE);
     }
     if (rows.size() > 1) {
@@ -149,7 +156,7 @@ final class MessageTable {
         continue;
       }
       traffic.accepted(rows.get(i).getZone());
-      counts.accepted(record.getEnvelope(), rows.get(i).getZone(), batch);
+      counts.accepted(record.getEnvelope(), rows.get(i), batch);
       if (rows.get(i).getState() == DeliveryState.DELIVERY_DEFERRED) {
         deliveries.createDeferred(delivery, rows.get(i), batch);
       } else {
@@ -171,7 +178,9 @@ final class MessageTable {
   /** Creates the row of a new delivery. */
   private static StoredDelivery row(Recipient recipient, Envelope envelope, long stampMillis) {
     long messageMillis = envelope.getSendAtMillis();
-    long later = Math.max(messageMillis, recipient.getSendAtMillis());
+    // A copy does not wait for the time of its message, which the account can change later.
+    long earliest = recipient.getCopy() ? Math.min(messageMillis, stampMillis) : messageMillis;
+    long later = Math.max(earliest, recipient.getSendAtMillis());
     boolean isOpen = recipient.getEnded() == 0;
     long sendAtMillis = isOpen && later > stampMillis ? later : 0;
     DeliveryState state =
@@ -182,10 +191,11 @@ final class MessageTable {
         .setDomain(recipient.getDomain())
         .setStateValue(isOpen ? state.getNumber() : recipient.getEnded())
         .setNextMillis(sendAtMillis)
-        .setSendAtMillis(later > messageMillis ? later : 0)
+        .setSendAtMillis(later != messageMillis ? later : 0)
         .setNotify(recipient.getNotify())
         .setOriginal(recipient.getOriginal())
-        .setSender(isOpen ? Flows.sender(envelope).text() : "")
+        .setSender(isOpen ? Flows.sender(envelope, recipient).text() : "")
+        .setCopy(recipient.getCopy())
         .setPriority(DeliveryTable.stored(Flows.priority(envelope, recipient)))
         .build();
   }
@@ -214,6 +224,9 @@ final class MessageTable {
       }
       if (recipient.getZone().indexOf('\0') >= 0 || recipient.getDomain().indexOf('\0') >= 0) {
         return Optional.of("a zone or domain of message " + id + " contains NUL");
+      }
+      if (i > 0 && record.getRecipients(i - 1).getCopy() && !recipient.getCopy()) {
+        return Optional.of("the copies of message " + id + " are not its last recipients");
       }
       if (recipient.getEnded() != 0 && !FINAL_STATES.contains(recipient.getEnded())) {
         return Optional.of("a recipient of message " + id + " has an unknown final state");
@@ -297,6 +310,15 @@ final class MessageTable {
       int open = ShardKeys.number(count) - 1;
       if (open > 0) {
         batch.put(ShardKeys.OPEN_COUNT, key, ShardKeys.number(open));
+        if (!row.getCopy()
+            && open <= message.getCopies()
+            && open == openCopies(id, message, batch)) {
+          batch.put(
+              ShardKeys.MESSAGE,
+              key,
+              message.toBuilder().setOwnEndedMillis(stampMillis).build().toByteArray());
+          removeDeadline(id, message, batch);
+        }
         return message;
       }
       batch.delete(ShardKeys.OPEN_COUNT, key);
@@ -307,6 +329,21 @@ final class MessageTable {
       end(id, message, stampMillis, batch);
     }
     return message;
+  }
+
+  private static long openCopies(MessageId id, StoredMessage message, ReadView view) {
+    return IntStream.rangeClosed(OwnerFilter.ownDeliveries(message) + 1, message.getRecipients())
+        .mapToObj(seq -> DeliveryTable.find(new DeliveryId(id, seq), view))
+        .flatMap(Optional::stream)
+        .filter(copy -> DeliveryTable.isOpen(copy.getState()))
+        .count();
+  }
+
+  private static void removeDeadline(MessageId id, StoredMessage message, Batch batch) {
+    long deliverBy = message.getEnvelope().getDeliverByMillis();
+    if (deliverBy > 0) {
+      batch.delete(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id));
+    }
   }
 
   private static StoredMessage row(MessageId id, ReadView view) {
@@ -335,10 +372,7 @@ final class MessageTable {
   private void end(MessageId id, StoredMessage message, long stampMillis, Batch batch) {
     batch.delete(ShardKeys.MESSAGE, ShardKeys.message(id));
     ForwardedBytes.onEnded(message, batch);
-    long deliverBy = message.getEnvelope().getDeliverByMillis();
-    if (deliverBy > 0) {
-      batch.delete(ShardKeys.DEADLINE, ShardKeys.timed(deliverBy, id));
-    }
+    removeDeadline(id, message, batch);
     for (int chunk = 0; chunk < message.getChunks(); chunk++) {
       batch.delete(ShardKeys.BODY, ShardKeys.body(id, chunk));
     }

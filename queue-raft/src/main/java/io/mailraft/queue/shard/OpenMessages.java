@@ -129,6 +129,7 @@ public record OpenMessages(Function<String, StoreException> damaged, ReadView vi
         .setDomain(row.getDomain())
         .setNotify(row.getNotify())
         .setOriginal(row.getOriginal())
+        .setCopy(row.getCopy())
         .setPriority(
             Flows.priority(row.getPriority()) == Flows.priority(envelope.getPriority())
                 ? QueuePriority.QUEUE_PRIORITY_UNSPECIFIED

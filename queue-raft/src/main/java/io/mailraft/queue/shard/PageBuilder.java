@@ -1,7 +1,6 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.stored.StoredDelivery;
-import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.store.ReadView;
@@ -95,10 +94,10 @@ public final class PageBuilder {
     return !filter.all();
   }
 
-  /** Returns whether the filter includes the message of a row. */
-  boolean includes(MessageId message, ReadView view) {
-    return MessageTable.find(message, view)
-        .filter(found -> filter.includes(found.getEnvelope()))
+  /** Returns whether the filter includes a delivery. */
+  boolean includes(DeliveryId delivery, ReadView view) {
+    return MessageTable.find(delivery.message(), view)
+        .filter(found -> filter.includes(found, delivery.seq()))
         .isPresent();
   }
 }

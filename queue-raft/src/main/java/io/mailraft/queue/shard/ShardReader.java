@@ -211,7 +211,7 @@ public final class ShardReader {
       for (int i = 0; i < range.wanted().size(); i++) {
         byte[] key = range.wanted().get(i);
         DeliveryId id = ids.get(i);
-        if (page.filtered() && (!page.includes(id.message(), view) || page.skips())) {
+        if (page.filtered() && (!page.includes(id, view) || page.skips())) {
           continue;
         }
         DeliveryTable.find(id, view)

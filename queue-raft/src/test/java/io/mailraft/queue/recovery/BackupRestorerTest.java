@@ -19,10 +19,13 @@ import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.OperationRequest;
+import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.shard.row.DeliveryCounts;
+import io.mailraft.queue.submit.Upload;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +52,7 @@ final class BackupRestorerTest {
         QueueCluster.submit(lost.queue("n1"), QueueCluster.body(i == 0 ? 1_000_000 : 1000), 2);
       }
       Queue old = lost.queue("n1");
-      partly = QueueCluster.submit(old, QueueCluster.body(1000), 2);
+      partly = submitWithCopy(old);
       old.operations().apply(new OperationRequest(Operation.CANCEL, "test"), partly, 1);
       QueueCluster.await(
           "end of the first delivery",
@@ -87,6 +90,12 @@ final class BackupRestorerTest {
       }
       assertThat(states(queue, partly))
           .containsExactly("1 user1@d1.example END_CANCELLED", "2 user2@d2.example HELD");
+      assertThat(queue.history(OwnerFilter.WITHOUT_OWNER).deliveries(partly, 1, 10))
+          .as("without the blind copy")
+          .hasSize(1);
+      assertThat(queue.browser(OwnerFilter.WITHOUT_OWNER).message(partly))
+          .as("ended for its owner")
+          .isEmpty();
       checkCursors(queue, oldCursor);
       queue.operations().apply(new OperationRequest(Operation.CANCEL, "test"), partly, 2);
       QueueCluster.await("end of the message", () -> queue.browser().message(partly).isEmpty());
@@ -125,6 +134,17 @@ final class BackupRestorerTest {
           .extracting(Recipient::getEnded, Recipient::getHeld)
           .containsExactly(
               tuple(DeliveryState.END_CANCELLED_VALUE, ""), tuple(0, "held: test"), tuple(0, ""));
+    }
+  }
+
+  /** Submits a message whose second recipient is a blind copy. */
+  private static MessageId submitWithCopy(Queue queue) throws Exception {
+    List<Recipient> recipients = QueueCluster.recipients(2);
+    try (Upload upload = queue.begin()) {
+      upload.write(ByteBuffer.wrap(QueueCluster.body(1000)));
+      return upload.commit(
+          QueueCluster.envelope(),
+          List.of(recipients.getFirst(), recipients.getLast().toBuilder().setCopy(true).build()));
     }
   }
 

@@ -12,6 +12,22 @@ public record Sender(String account, String domain) {
   /** Sender of mail without an account and without a domain. */
   public static final Sender NONE = new Sender("", "");
 
+  /** Stands in the place of the domain for blind copies. No domain has this name. */
+  private static final String COPY = "(copy)";
+
+  /**
+   * Returns the sender of the operator's blind copies of this sender's mail. The copies use the
+   * turns of the account, but the account does not own them.
+   */
+  public Sender ofCopies() {
+    return new Sender(account, COPY);
+  }
+
+  /** Returns whether the mail consists of blind copies for the operator. */
+  public boolean isCopy() {
+    return domain.equals(COPY);
+  }
+
   /** Parses the result of {@link #text}. */
   public static Sender parse(String text) {
     int space = text.indexOf(' ');
@@ -27,11 +43,16 @@ public record Sender(String account, String domain) {
 
   /** Returns who takes turns with others: the account, or the domain of mail without one. */
   public String tenant() {
-    return owner().isEmpty() ? ':' + domain : account;
+    return submitter().isEmpty() ? ':' + domain : account;
   }
 
   /** Returns the id of the account that owns the mail; empty if there is none. */
   public String owner() {
+    return isCopy() ? "" : submitter();
+  }
+
+  /** Returns the id of the account that submitted the message; empty if there is none. */
+  public String submitter() {
     return account.startsWith(":") ? "" : account;
   }
 
@@ -39,12 +60,16 @@ public record Sender(String account, String domain) {
    * Returns the name of the account or user, to which suspensions refer; empty if there is none.
    */
   public String userName() {
+    return isCopy() ? "" : accountName();
+  }
+
+  private String accountName() {
     return account.startsWith(":") ? account.substring(1) : AccountIds.name(account);
   }
 
   /** Returns a text for people, like {@code shop.example of account shop}. */
   public String describe() {
     return (domain.isEmpty() ? "<>" : domain)
-        + (account.isEmpty() ? "" : " of account " + userName());
+        + (account.isEmpty() ? "" : " of account " + accountName());
   }
 }

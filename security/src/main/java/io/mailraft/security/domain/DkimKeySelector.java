@@ -103,7 +103,7 @@ public final class DkimKeySelector implements SigningKeySelector {
   }
 
   private static String account(Claim claim) {
-    return claim.flow().sender().owner();
+    return claim.flow().sender().submitter();
   }
 
   private boolean isForwarded(Claim claim) {

@@ -82,8 +82,9 @@ public final class CountJournal {
   }
 
   /** Counts a delivery of a new message. */
-  public void accepted(Envelope envelope, String zone, Batch batch) {
-    tally(envelope, zone, "", "", batch).counts().add(Counter.ACCEPTED, 1);
+  public void accepted(Envelope envelope, StoredDelivery delivery, Batch batch) {
+    String zone = delivery.getZone();
+    tally(counted(envelope, delivery), zone, "", "", batch).counts().add(Counter.ACCEPTED, 1);
     // In counters of their own, so that rules for harmful senders do not see this mail.
     if (envelope.hasNotification()) {
       countCaused(envelope.getUser(), Counter.NOTIFICATIONS, zone, batch);
@@ -186,6 +187,11 @@ public final class CountJournal {
     }
   }
 
+  /** A blind copy counts for no account, sender domain or tag. */
+  private static Envelope counted(Envelope envelope, StoredDelivery delivery) {
+    return delivery.getCopy() ? Envelope.getDefaultInstance() : envelope;
+  }
+
   private static Optional<Counter> counter(EventKind kind) {
     return switch (kind) {
       case EVENT_DELIVERED -> Optional.of(Counter.DELIVERED);
@@ -205,7 +211,7 @@ public final class CountJournal {
     // A report concerns the last attempt.
     boolean isReport = event.getNumber() == 0 && delivery.getState() == DeliveryState.END_DELIVERED;
     return tally(
-        message.getEnvelope(),
+        counted(message.getEnvelope(), delivery),
         event.getZone(),
         isReport ? delivery.getSource() : event.getSource(),
         delivery.getReceiver(),

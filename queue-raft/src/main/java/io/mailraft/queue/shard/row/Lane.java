@@ -34,7 +34,7 @@ public record Lane(String zone, String domain, Flow flow) implements Comparable<
     return new Lane(
         recipient.getZone(),
         recipient.getDomain(),
-        new Flow(Flows.sender(envelope), Flows.priority(envelope, recipient)));
+        new Flow(Flows.sender(envelope, recipient), Flows.priority(envelope, recipient)));
   }
 
   /** Returns a reference to a delivery of this lane. */

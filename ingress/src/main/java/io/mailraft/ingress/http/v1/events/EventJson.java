@@ -97,6 +97,9 @@ public final class EventJson {
       writeSubmission(json, envelope);
     } else {
       json.writeNumberField("seq", what.getSeq());
+      if (event.isCopy()) {
+        json.writeBooleanField("copy", true);
+      }
 
       json.writeStringField("zone", what.getZone());
       writeDetails(json, what);

@@ -207,6 +207,7 @@ final class MessageEndpoints {
   /** Returns the envelope with the time of the first attempt, if it was changed later. */
   private static Envelope withSendAt(Envelope envelope, List<ListedDelivery> deliveries) {
     return deliveries.stream()
+        .filter(listed -> !listed.delivery().getCopy())
         .map(listed -> listed.delivery().getSendAtMillis())
         .filter(millis -> millis > 0)
         .findFirst()
@@ -247,6 +248,9 @@ final class MessageEndpoints {
     DeliveryStatus status = DeliveryStatus.of(listed);
     json.writeNumberField("seq", listed.seq());
     json.writeStringField("recipient", row.getAddress());
+    if (row.getCopy()) {
+      json.writeBooleanField("copy", true);
+    }
     json.writeStringField("zone", row.getZone());
     json.writeStringField("state", status.stateName());
     if (status.lateBounce()) {
