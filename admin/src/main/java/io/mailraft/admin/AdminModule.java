@@ -9,6 +9,7 @@ import io.mailraft.admin.check.DomainRecords;
 import io.mailraft.admin.check.HeloNames;
 import io.mailraft.admin.check.RecipientProbe;
 import io.mailraft.admin.check.SendingPlans;
+import io.mailraft.admin.diagnose.RefusedSubmissionsEndpoint;
 import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.admin.document.RewritingRpc;
 import io.mailraft.admin.domain.DkimKeyService;
@@ -258,6 +259,7 @@ public final class AdminModule {
     json.register(server);
     api.register(server, json.openApi()::addTo);
     new DomainEndpoints(api, security.domains(), domainViews).register(server);
+    new RefusedSubmissionsEndpoint(api.shared(), queue).register(server);
     new SessionCalls(
             policy.access().sessions(),
             (account, address) -> audit.add(account, address, "begin session", account))

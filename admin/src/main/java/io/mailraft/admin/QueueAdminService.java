@@ -197,7 +197,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
   @Override
   public void findDeliveries(
       FindDeliveriesRequest request, StreamObserver<FindDeliveriesResponse> observer) {
-    respond(observer, () -> new FindDeliveriesRpc(queue.history()).handle(request));
+    respond(observer, () -> new FindDeliveriesRpc(queue).handle(request));
   }
 
   @Override

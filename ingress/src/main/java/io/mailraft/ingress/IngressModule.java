@@ -9,6 +9,7 @@ import io.mailraft.ingress.smtp.RecipientDomains;
 import io.mailraft.ingress.smtp.SessionLimit;
 import io.mailraft.ingress.smtp.SmtpEvents;
 import io.mailraft.ingress.smtp.SmtpListener;
+import io.mailraft.ingress.submission.RefusedSubmissions;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.ingress.submission.ZoneChooser;
@@ -47,6 +48,7 @@ public final class IngressModule {
   private final SessionLimit sessions;
   private final List<SmtpListener> smtp = new CopyOnWriteArrayList<>();
   private final HttpApi api;
+  private final RefusedSubmissions refused;
 
   /**
    * Creates the listeners. Binds no address.
@@ -69,6 +71,12 @@ public final class IngressModule {
     this.events = events;
     MailraftConfig config = context.config();
     this.sessions = SessionLimit.ofHeap(config.smtp(), config.reportListener());
+    this.refused =
+        new RefusedSubmissions(
+            context.node(),
+            context.clock(),
+            config.queue().timeline().keep(),
+            HeapShare.REFUSED_SUBMISSIONS.limit());
     SubmissionPath path =
         new SubmissionPath(
             context.node(),
@@ -77,7 +85,8 @@ public final class IngressModule {
             context.clock(),
             new HeapBudget(HeapShare.SUBMISSIONS),
             policy.hooks()::acquire,
-            rules);
+            rules,
+            refused::add);
     this.api = new HttpApi(context, policy, path, audit);
     for (SmtpConfig listener : config.smtp()) {
       add(listener, path, EmailAddresses::domainOf, access.security(listener.tls()));
@@ -120,6 +129,11 @@ public final class IngressModule {
             sessions.of(listener.maxConnections())));
   }
 
+  /** Returns the submissions that the listeners of this node have refused. */
+  public RefusedSubmissions refusedSubmissions() {
+    return refused;
+  }
+
   /** Returns the calls of the HTTP listener. */
   public HttpApi api() {
     return api;
@@ -135,6 +149,7 @@ public final class IngressModule {
     for (SmtpListener listener : smtp) {
       listener.start(tasks);
     }
+    refused.start(tasks);
     api.open();
   }
 

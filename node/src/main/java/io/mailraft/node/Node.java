@@ -351,6 +351,7 @@ public final class Node implements AutoCloseable {
             delivery,
             work,
             feedback.deliveryLog(),
+            ingress.refusedSubmissions(),
             this::applyAssignment));
     RetryAdapter.follow(queue.entries(), delivery);
     watchdog.start();

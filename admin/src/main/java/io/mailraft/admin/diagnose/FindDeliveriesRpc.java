@@ -3,26 +3,33 @@ package io.mailraft.admin.diagnose;
 import io.mailraft.api.admin.FindDeliveriesRequest;
 import io.mailraft.api.admin.FindDeliveriesResponse;
 import io.mailraft.api.admin.FoundDelivery;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessagePage;
+import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery;
 import java.util.List;
 import java.util.Optional;
 
-/** Handler of {@code mailraft why ADDRESS}: finds the newest deliveries to an address. */
+/**
+ * Handler of {@code mailraft why ADDRESS}: finds the deliveries and refused submissions of an
+ * address.
+ */
 public final class FindDeliveriesRpc {
   private static final int LIMIT_DEFAULT = 100;
 
   private final MessageHistory history;
+  private final RefusedSubmissionSearch refused;
 
-  public FindDeliveriesRpc(MessageHistory history) {
-    this.history = history;
+  public FindDeliveriesRpc(QueueAdministration queue) {
+    this.history = queue.history();
+    this.refused = new RefusedSubmissionSearch(queue);
   }
 
   /**
-   * Returns the deliveries to an address.
+   * Returns the deliveries to an address, and the refused submissions to or from it.
    *
    * @throws IllegalArgumentException if the request is invalid
    */
@@ -50,7 +57,9 @@ public final class FindDeliveriesRpc {
             MessageQuery.MILLIS_END);
     MessagePage page = history.search(query, Optional.empty(), limit);
     FindDeliveriesResponse.Builder response =
-        FindDeliveriesResponse.newBuilder().setMore(page.next().isPresent());
+        FindDeliveriesResponse.newBuilder()
+            .setMore(page.next().isPresent())
+            .setRefused(refused.find(recipient, OwnerFilter.ALL, limit));
     for (MessagePage.Match match : page.messages()) {
       for (ListedDelivery listed : match.deliveries()) {
         DeliveryStatus status = DeliveryStatus.of(listed);

@@ -14,6 +14,7 @@ import io.mailraft.delivery.status.SiteReport;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.delivery.trace.ConversationTracer;
 import io.mailraft.feedback.log.DeliveryLog;
+import io.mailraft.ingress.submission.RefusedSubmissions;
 import io.mailraft.queue.QueueStatus;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,7 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers to questions of the nodes, this one included, about the mail that this node sends. */
+/**
+ * Answers to questions of the nodes, this one included, about the mail that this node sends or has
+ * refused.
+ */
 public final class NodeAnswers {
   private static final Logger LOG = LoggerFactory.getLogger(NodeAnswers.class);
 
@@ -37,13 +41,16 @@ public final class NodeAnswers {
   private final DeliveryEngine delivery;
   private final DeliveryDiagnostics diagnostics;
   private final DeliveryLog log;
+  private final RefusedSubmissions refused;
 
   public NodeAnswers(
       QueueStatus queue,
       DeliveryEngine delivery,
       DeliveryDiagnostics diagnostics,
-      DeliveryLog log) {
+      DeliveryLog log,
+      RefusedSubmissions refused) {
     this.log = log;
+    this.refused = refused;
     this.queue = queue;
     this.delivery = delivery;
     this.diagnostics = diagnostics;
@@ -59,6 +66,10 @@ public final class NodeAnswers {
       case SITES ->
           CompletableFuture.supplyAsync(
               () -> NodeAnswer.newBuilder().setSites(sites(question.getSites().getZone())).build(),
+              task -> Thread.ofVirtual().name("node-answer").start(task));
+      case REFUSED ->
+          CompletableFuture.supplyAsync(
+              () -> NodeAnswer.newBuilder().setRefused(refused.find(question.getRefused())).build(),
               task -> Thread.ofVirtual().name("node-answer").start(task));
       case LOG -> search(question.getLog());
       case TRACE ->

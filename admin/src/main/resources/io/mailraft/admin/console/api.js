@@ -42,6 +42,7 @@ export const paths = {
   dismissAlerts: () => admin(["actions", "dismiss"]),
   endActions: () => admin(["actions", "end"]),
   messages: (parameters) => "/v1/messages" + search(parameters),
+  refusedSubmissions: (parameters) => "/v1/refused-submissions" + search(parameters),
   message: (id) => "/v1/messages/" + encodeURIComponent(id),
   messageEvents: (id, parameters) => "/v1/messages/" + encodeURIComponent(id) + "/events" + search(parameters),
   estimate: (tag) => "/v1/estimate" + search({ tag }),

@@ -183,7 +183,7 @@ class WhyRpcTest {
   void deliveries_are_found_by_their_address_newest_first() throws Exception {
     String first = submit(2);
     String second = submit(2);
-    FindDeliveriesRpc find = new FindDeliveriesRpc(queue().history());
+    FindDeliveriesRpc find = new FindDeliveriesRpc(queue());
     FindDeliveriesRequest.Builder request =
         FindDeliveriesRequest.newBuilder().setRecipient("User2@to.example");
     FindDeliveriesResponse found = find.handle(request.setLimit(2).build());

@@ -152,8 +152,7 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
     }
     Reply answer = refusal.orElse(Reply.INTERNAL_ERROR);
     events.messageRefused(answer.code(), answer.enhanced());
-    session.logRefusal(
-        transaction.smtpUtf8(), transaction.sender(), transaction.recipientCount(), answer);
+    session.onContentRefused(transaction, answer);
     return answer;
   }
 

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.ingress.smtp.syntax.MailParameters;
 import io.mailraft.ingress.smtp.syntax.Reply;
 import io.mailraft.ingress.smtp.syntax.Verb;
@@ -26,15 +27,16 @@ final class MailCommand extends SmtpCommand {
     session.excusePipelinedAfterMail();
 
     if (!session.isClientAllowed()) {
-      session.refuse(Reply.NOT_ALLOWED);
+      refuseCommand(session, argument, Reply.NOT_ALLOWED);
       return;
     }
     if (session.account().isEmpty() && session.listenerContext().requiresAccount()) {
-      session.refuse(session.listenerContext().refuseWithoutAccount(session.client()));
+      refuseCommand(
+          session, argument, session.listenerContext().refuseWithoutAccount(session.client()));
       return;
     }
     if (!session.isAccountCurrent()) {
-      session.reply(Reply.ACCOUNT_CHANGED);
+      refuse(session, named(session, argument, FROM), Reply.ACCOUNT_CHANGED);
       return;
     }
     if (session.transaction().isPresent()) {
@@ -43,21 +45,21 @@ final class MailCommand extends SmtpCommand {
     }
     int start = pathStart(argument, FROM);
     if (start < 0) {
-      session.refuse(Reply.MAIL_SYNTAX);
+      refuseCommand(session, argument, Reply.MAIL_SYNTAX);
       return;
     }
     Optional<SmtpPath> path = SmtpPath.parseOfClient(argument, start);
     if (path.isEmpty()) {
-      session.refuse(Reply.BAD_SENDER);
+      refuseCommand(session, argument, Reply.BAD_SENDER);
       return;
     }
     MailParameters parameters = new MailParameters(path.get().needsUtf8());
     Reply read = parameters.read(argument.substring(path.get().end()));
     if (read != Reply.OK) {
-      session.refuse(read);
+      refuseCommand(session, argument, read);
 
     } else if (parameters.size() > session.listenerContext().context().limits().maxMessageBytes()) {
-      session.reply(Reply.TOO_LARGE);
+      refuse(session, named(session, argument, FROM), Reply.TOO_LARGE);
     } else {
       // Scripts and appliances send names like "root". Postfix completes them, too.
       String hostname = session.listenerContext().config().hostname();
@@ -73,10 +75,7 @@ final class MailCommand extends SmtpCommand {
         .filter(known -> !known.limits().allowsClient(session.client()))
         .isPresent()) {
       refuse(
-          session,
-          sender,
-          parameters,
-          Reply.of(550, "5.7.1", "The account cannot be used from your address"));
+          session, sender, Reply.of(550, "5.7.1", "The account cannot be used from your address"));
       return;
     }
     try {
@@ -84,14 +83,14 @@ final class MailCommand extends SmtpCommand {
       SenderCheck.checkSender(client.rights(), sender);
       session.listenerContext().context().checkAccount(client);
     } catch (QueueException e) {
-      refuse(session, sender, parameters, Reply.of(e));
+      refuse(session, sender, Reply.of(e));
       return;
     }
     HookDecision decision;
     try {
       decision = decision(session, sender, parameters);
     } catch (HookException e) {
-      refuse(session, sender, parameters, Reply.of(e.code(), e.enhanced(), e.text()));
+      refuse(session, sender, Reply.of(e.code(), e.enhanced(), e.text()));
       return;
     }
     session.begin(new MailTransaction(sender, parameters, decision, session.heap()));
@@ -113,10 +112,24 @@ final class MailCommand extends SmtpCommand {
     }
   }
 
-  private static void refuse(
-      SmtpSession session, String sender, MailParameters parameters, Reply reply) {
-    session.logRefusal(parameters.smtpUtf8(), sender, 0, reply);
+  private static void refuse(SmtpSession session, String sender, Reply reply) {
+    session.onMailRefused(sender, reply);
     session.reply(reply);
+  }
+
+  /** Refuses a command that counts as an error of the client. */
+  private static void refuseCommand(SmtpSession session, String argument, Reply reply) {
+    session.onMailRefused(named(session, argument, FROM), reply);
+    session.refuse(reply);
+  }
+
+  /** Returns the address in the argument of a refused MAIL or RCPT, also if it is malformed. */
+  static String named(SmtpSession session, String argument, String keyword) {
+    int start = Math.max(0, pathStart(argument, keyword));
+    String hostname = session.listenerContext().config().hostname();
+    return SmtpPath.parseOfClient(argument, start)
+        .map(path -> path.hasDomain() ? path.address() : path.address() + '@' + hostname)
+        .orElseGet(() -> CharMatcher.anyOf("<> ").trimFrom(argument.substring(start)));
   }
 
   /**

@@ -75,9 +75,9 @@ final class MailTransaction implements AutoCloseable {
     return recipientBytes + RECIPIENT_BYTES > RecipientAddress.TOGETHER_BYTES_MAX;
   }
 
-  /** Returns the number of recipients without duplicates. */
-  int recipientCount() {
-    return recipients.size();
+  /** Returns the addresses of the recipients without duplicates. */
+  List<String> addresses() {
+    return recipients.values().stream().map(RecipientAddress::address).toList();
   }
 
   /** Returns the number of RCPT commands that were accepted. */

@@ -26,6 +26,7 @@ final class RcptCommand extends SmtpCommand {
   void run(SmtpSession session, String argument) {
     Optional<MailTransaction> open = session.transaction();
     if (open.isEmpty()) {
+      session.onRecipientRefused(MailCommand.named(session, argument, TO), Reply.MAIL_FIRST);
       session.refuseWithoutMail(Reply.MAIL_FIRST);
       return;
     }
@@ -39,7 +40,11 @@ final class RcptCommand extends SmtpCommand {
       session.refuse(Reply.RCPT_SYNTAX);
       return;
     }
-    session.reply(recipient(session, transaction, argument, start));
+    Reply reply = recipient(session, transaction, argument, start);
+    if (reply != Reply.RECIPIENT_OK) {
+      session.onRecipientRefused(MailCommand.named(session, argument, TO), reply);
+    }
+    session.reply(reply);
   }
 
   /**

@@ -10,6 +10,7 @@ import io.mailraft.ingress.smtp.syntax.Reply;
 import io.mailraft.ingress.smtp.syntax.Verb;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.MessageLog;
+import io.mailraft.ingress.submission.RefusedMessage;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
@@ -22,6 +23,7 @@ import io.mailraft.security.auth.TlsIdentity;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -76,6 +78,7 @@ final class SmtpSession {
   private int forgedAddresses;
   private boolean begun;
   private Optional<MailTransaction> transaction = Optional.empty();
+  private Optional<RefusedMail> refusedMail = Optional.empty();
   private int badCommands;
   private int excused;
   private boolean finished;
@@ -205,6 +208,9 @@ final class SmtpSession {
     if (finished) {
       return END_OF_INPUT;
     }
+    if (channel.start() == channel.end()) {
+      refusedMail.ifPresent(RefusedMail::flush); // No further recipient is pipelined.
+    }
     Optional<CommandLine> next =
         commands.next(
             transaction.isEmpty(), transaction.flatMap(MailTransaction::contentDeadlineNanoTime));
@@ -213,7 +219,15 @@ final class SmtpSession {
       return END_OF_INPUT;
     }
     line = next.get();
+    if (line.verb() != Verb.RCPT) {
+      endRefusedMail();
+    }
     return ENGINE_LINES.getOrDefault(line.verb(), END_OF_INPUT);
+  }
+
+  private void endRefusedMail() {
+    refusedMail.ifPresent(RefusedMail::flush);
+    refusedMail = Optional.empty();
   }
 
   /** Sends an AUTH challenge and waits for the response; empty if the input has ended. */
@@ -246,6 +260,7 @@ final class SmtpSession {
 
   /** Releases the memory that the session has reserved, after its end. */
   void release() {
+    endRefusedMail();
     endTransaction();
     tlsHeap.ifPresent(HeapReservation::close);
     channel.release();
@@ -296,9 +311,16 @@ final class SmtpSession {
   void endOfInput() {
     switch (channel.inputEnd()) {
       case DISCONNECTED -> finish();
-      case EXPIRED -> reply(Reply.TIMEOUT);
-      case STOPPED -> reply(Reply.STOPPING);
+      case EXPIRED -> abort(Reply.TIMEOUT);
+      case STOPPED -> abort(Reply.STOPPING);
     }
+  }
+
+  private void abort(Reply reply) {
+    transaction.ifPresent(
+        open ->
+            listenerContext.context().onRefused(refusal(open.sender(), open.addresses(), reply)));
+    reply(reply);
   }
 
   /** Replies to the current command. A 421 or 221 ends the session. */
@@ -368,6 +390,7 @@ final class SmtpSession {
   }
 
   private void finish(boolean linger) {
+    endRefusedMail();
     endTransaction();
     if (!finished) {
       finished = true;
@@ -431,14 +454,46 @@ final class SmtpSession {
                     true, listenerContext.config().auth(), security::reservations));
   }
 
-  /** Writes a refused message to the message log. */
-  void logRefusal(boolean smtpUtf8, String sender, int recipients, Reply reply) {
-    if (account.isEmpty() && !listenerContext.refusalLines().admit()) {
-      return;
+  private RefusedMessage refusal(String sender, List<String> recipients, Reply reply) {
+    return new RefusedMessage(
+        listenerContext.context().listener(),
+        protocol(transaction.filter(MailTransaction::smtpUtf8).isPresent()),
+        client(),
+        account.map(Account::id).orElse(""),
+        account.isEmpty() && (!isClientAllowed() || listenerContext.requiresAccount()),
+        sender,
+        recipients,
+        reply.toString());
+  }
+
+  /** Records the refusal of a MAIL command, together with the recipients that follow it. */
+  void onMailRefused(String sender, Reply reply) {
+    RefusedMessage refusal = refusal(sender, List.of(), reply);
+    refusedMail = Optional.of(new RefusedMail(listenerContext.context(), refusal));
+    if (!refusal.stranger()) {
+      log(refusal);
     }
-    MessageLog.refused(
-        clientInfo(smtpUtf8)
-            .refused(listenerContext.context().listener(), sender, recipients, reply.toString()));
+  }
+
+  /** Records the refusal of a RCPT command. Without a transaction, its cause is that of MAIL. */
+  void onRecipientRefused(String address, Reply reply) {
+    transaction.ifPresentOrElse(
+        open ->
+            listenerContext.context().onRefused(refusal(open.sender(), List.of(address), reply)),
+        () -> refusedMail.ifPresent(refused -> refused.addRecipient(address)));
+  }
+
+  /** Records the refusal of the content of a transaction. */
+  void onContentRefused(MailTransaction refused, Reply reply) {
+    RefusedMessage refusal = refusal(refused.sender(), refused.addresses(), reply);
+    listenerContext.context().onRefused(refusal);
+    log(refusal);
+  }
+
+  private void log(RefusedMessage refusal) {
+    if (account.isPresent() || listenerContext.refusalLines().admit()) {
+      MessageLog.refused(refusal);
+    }
   }
 
   /** Returns the address of the client, which a proxy may have named. */

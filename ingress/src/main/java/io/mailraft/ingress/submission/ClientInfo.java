@@ -41,18 +41,6 @@ public record ClientInfo(
     return name.isEmpty() ? "[" + originText() + "]" : name;
   }
 
-  /**
-   * Returns the entry of the message log for a refused message.
-   *
-   * @param sender reverse path; empty if it is null or unknown
-   * @param recipients number of recipients; 0 if unknown
-   * @param reply reply to the client
-   */
-  public MessageLog.Refused refused(String listener, String sender, int recipients, String reply) {
-    return new MessageLog.Refused(
-        listener, protocol, originText(), AccountIds.userName(user), sender, recipients, reply);
-  }
-
   /** Returns the client in the form for plugins. */
   public Client forHooks(String listener) {
     return new Client(listener, origin, protocol, helo, AccountIds.userName(user), tls);

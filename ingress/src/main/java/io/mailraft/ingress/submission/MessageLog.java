@@ -3,8 +3,10 @@ package io.mailraft.ingress.submission;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.config.node.LogConfig;
+import io.mailraft.config.value.HostNames;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -54,28 +56,8 @@ public final class MessageLog {
     line.log("accepted");
   }
 
-  /**
-   * Message that was refused.
-   *
-   * @param listener name of the listener
-   * @param protocol protocol of the client, such as ESMTPSA or HTTP
-   * @param origin IP address of the client
-   * @param user authenticated account; empty if none
-   * @param sender reverse path; empty if it is null or unknown
-   * @param recipients number of recipients; 0 if unknown
-   * @param reply reply to the client
-   */
-  public record Refused(
-      String listener,
-      String protocol,
-      String origin,
-      String user,
-      String sender,
-      int recipients,
-      String reply) {}
-
   /** Logs a message that was refused, whether by its content, by a hook or by the queue. */
-  public static void refused(Refused message) {
+  public static void refused(RefusedMessage message) {
     if (!LOG.isInfoEnabled()) {
       return;
     }
@@ -83,11 +65,11 @@ public final class MessageLog {
         LOG.atInfo()
             .addKeyValue("listener", message.listener())
             .addKeyValue("protocol", message.protocol())
-            .addKeyValue("origin", message.origin())
+            .addKeyValue("origin", HostNames.addressText(message.origin()))
             .addKeyValue("from", message.sender())
-            .addKeyValue("recipients", message.recipients());
+            .addKeyValue("recipients", message.recipients().size());
     if (!message.user().isEmpty()) {
-      line = line.addKeyValue("user", message.user());
+      line = line.addKeyValue("user", AccountIds.userName(message.user()));
     }
     line.addKeyValue("reply", message.reply()).log("refused");
   }

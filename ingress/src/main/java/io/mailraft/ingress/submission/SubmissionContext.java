@@ -118,6 +118,11 @@ public final class SubmissionContext {
         .collect(Collectors.joining(","));
   }
 
+  /** Keeps a refused submission for searches. */
+  public void onRefused(RefusedMessage message) {
+    path.onRefused().accept(message);
+  }
+
   public String listener() {
     return listener;
   }

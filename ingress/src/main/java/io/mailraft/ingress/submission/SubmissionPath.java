@@ -4,6 +4,7 @@ import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.runtime.memory.HeapBudget;
 import java.time.InstantSource;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
  * @param heap memory budget for messages that are being received
  * @param hooks returns the current hooks, which the caller closes
  * @param rules rules for quotas, priorities, header fields and lists
+ * @param onRefused receives the submissions that a listener has refused; must not block
  */
 public record SubmissionPath(
     String node,
@@ -25,7 +27,20 @@ public record SubmissionPath(
     InstantSource clock,
     HeapBudget heap,
     Supplier<HookChain> hooks,
-    SubmissionRules rules) {
+    SubmissionRules rules,
+    Consumer<RefusedMessage> onRefused) {
+  /** Creates a path that keeps no refusals, for test messages. */
+  public SubmissionPath(
+      String node,
+      MessageSubmission uploads,
+      ZoneChooser zones,
+      InstantSource clock,
+      HeapBudget heap,
+      Supplier<HookChain> hooks,
+      SubmissionRules rules) {
+    this(node, uploads, zones, clock, heap, hooks, rules, _ -> {});
+  }
+
   /** Creates a path without rules, for trials of the rewriting. */
   public SubmissionPath(
       String node,

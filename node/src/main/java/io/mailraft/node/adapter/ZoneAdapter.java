@@ -16,6 +16,7 @@ import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.ConnectionBudget;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.feedback.log.DeliveryLog;
+import io.mailraft.ingress.submission.RefusedSubmissions;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.poison.DeliveryWork;
 import io.mailraft.queue.Queue;
@@ -66,6 +67,7 @@ public final class ZoneAdapter implements Queue.Host {
       DeliveryEngine delivery,
       DeliveryWork work,
       DeliveryLog log,
+      RefusedSubmissions refused,
       Consumer<NodeAssignment> onApplied) {
     this.work = work;
     this.self = self;
@@ -74,7 +76,7 @@ public final class ZoneAdapter implements Queue.Host {
     this.delivery = delivery;
     this.onApplied = onApplied;
     this.diagnostics = new DeliveryDiagnostics(queue, delivery, InstantSource.system());
-    this.answers = new NodeAnswers(queue, delivery, diagnostics, log);
+    this.answers = new NodeAnswers(queue, delivery, diagnostics, log, refused);
   }
 
   @Override

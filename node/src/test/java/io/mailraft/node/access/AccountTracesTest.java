@@ -80,6 +80,11 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
         Customers.json(
             customers.http(
                 MARK, "POST", "/v1/suppressions", "{'address': 'rival-gone@example.net'}"));
+    assertThat(
+            customers
+                .http(MARK, "POST", "/v1/messages", "{'to': 'rival-refused@example.net'}")
+                .statusCode())
+        .isEqualTo(400);
     String ownId = customers.send("spy", "ada@example.net", ", 'tags': ['offer']");
     awaitDeferral("spy", ownId);
   }
@@ -142,6 +147,7 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
             "/v1/messages?tag=offer",
             "/v1/messages?recipient=@example.net",
             "/v1/estimate?tag=offer",
+            "/v1/refused-submissions?address=@example.net",
             "/v1/suppressions?account=rival")) {
       calls.add(new Call("GET", query));
     }
@@ -203,7 +209,12 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
   @Test
   void the_search_for_traces_finds_them_with_the_role_read() throws Exception {
     for (String path :
-        List.of("/zones", "/v1/messages", "/queued/deferred/default", "/v1/events")) {
+        List.of(
+            "/zones",
+            "/v1/messages",
+            "/queued/deferred/default",
+            "/v1/events",
+            "/v1/refused-submissions")) {
       assertThat(traces("auditor", new Call("GET", path))).as(path).isNotEmpty();
     }
   }
@@ -240,12 +251,22 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
         Customers.json(
             customers.http(
                 "shop", "POST", "/v1/suppressions", "{'address': 'earlier-gone@example.net'}"));
+    assertThat(
+            customers
+                .http("shop", "POST", "/v1/messages", "{'to': 'earlier@example.net'}")
+                .statusCode())
+        .isEqualTo(400);
     node.removeAccount("shop");
 
     node.setAccount(account("shop"));
 
     assertThat(customers.http("shop", "GET", "/v1/messages/" + id, "").statusCode()).isEqualTo(404);
-    for (String path : List.of("/v1/messages", "/v1/suppressions", "/queued/deferred/default")) {
+    for (String path :
+        List.of(
+            "/v1/messages",
+            "/v1/suppressions",
+            "/queued/deferred/default",
+            "/v1/refused-submissions")) {
       assertThat(customers.get("shop", path).toString()).as(path).doesNotContain("earlier");
     }
   }

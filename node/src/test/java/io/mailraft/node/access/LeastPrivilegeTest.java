@@ -19,6 +19,7 @@ import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -214,6 +215,141 @@ class LeastPrivilegeTest {
         .containsExactly("1000", "5000", "20", "60");
     assertThatThrownBy(() -> node.setAccount(account("small").addQuota("bytes=many")))
         .hasMessageContaining("like 2GiB/day");
+  }
+
+  /** Returns the refused submissions with an address, as lines. */
+  private static List<String> refused(HttpCaller client, String address) {
+    List<String> lines = new ArrayList<>();
+    for (JsonNode row :
+        json(client.get("/v1/refused-submissions?address=" + address)).get("submissions")) {
+      lines.add(
+          "%s %s %s %s"
+              .formatted(
+                  row.path("account").asText("-"),
+                  row.get("from").asText(),
+                  row.get("to").toString().replace("\"", ""),
+                  row.get("reply").asText()));
+    }
+    return lines;
+  }
+
+  private static void assertRefused(HttpCaller client, String address, String start) {
+    assertThat(refused(client, address)).as(address).singleElement().asString().startsWith(start);
+  }
+
+  @Test
+  void an_account_finds_what_was_refused_at_each_smtp_command() throws Exception {
+    HttpCaller own = provider.customer(account("cron", "cron.example"));
+    try (SmtpClientSession session = node.smtp().as("cron").connect()) {
+      session.raw(
+          "MAIL FROM:<root@web1.example>\r\nRCPT TO:<a@smtp.example>\r\nRCPT TO:<b@smtp.example>\r\n"
+              .getBytes(StandardCharsets.US_ASCII));
+      session.flush();
+      assertThat(List.of(session.reply(), session.reply(), session.reply()))
+          .extracting(SmtpClientSession.Reply::code)
+          .containsExactly(550, 503, 503);
+      assertRefused(
+          own,
+          "b@smtp.example",
+          "cron root@web1.example [b@smtp.example,a@smtp.example] 550 5.7.1");
+      assertRefused(
+          own,
+          "root@web1.example",
+          "cron root@web1.example [a@smtp.example,b@smtp.example] 550 5.7.1");
+
+      session.command("MAIL FROM:<large@cron.example> SIZE=30000000");
+      assertRefused(own, "large@cron.example", "cron large@cron.example [] 552");
+
+      session.command("MAIL FROM:<a@cron.example>");
+      session.command("RCPT TO:<c@smtp.example> COLOR=red");
+      assertRefused(own, "c@smtp.example", "cron a@cron.example [c@smtp.example] 555");
+      session.command("RCPT TO:<d@smtp.example>");
+      session.command("BDAT 3 LAST\r\n\0");
+      assertRefused(own, "d@smtp.example", "cron a@cron.example [d@smtp.example] 554 5.6.0 NUL");
+
+      SmtpSender.send(session, "<a@cron.example>", "e@smtp.example", "From: a@foreign.example");
+      assertRefused(own, "e@smtp.example", "cron a@cron.example [e@smtp.example] 550 5.7.1");
+      var _ =
+          SmtpSender.id(
+              SmtpSender.send(
+                  session, "<a@cron.example>", "f@smtp.example", "From: a@cron.example"));
+      assertThat(refused(own, "f@smtp.example")).isEmpty();
+    }
+    assertThat(operator.get("/v1/admin/deliveries?recipient=d@smtp.example").body())
+        .contains("\"cron\"", "NUL in the content");
+  }
+
+  @Test
+  void an_account_finds_what_each_http_call_has_refused() throws Exception {
+    HttpCaller own = provider.customer(account("app", "app.example"));
+    String mail = "{'from': 'a@%s.example', 'to': '%s@http.example', 'subject': 'x', 'text': 'x'}";
+    for (String path : List.of("v1/messages", "send", "emails")) {
+      own.post("/" + path, mail.formatted("foreign", path));
+      assertRefused(
+          own,
+          path + "@http.example",
+          "app a@foreign.example [" + path + "@http.example] 403 Forbidden: ");
+    }
+    own.send(
+        "POST",
+        "/send-raw",
+        "From: a@app.example\nFrom: b@app.example\nTo: raw@http.example\n\nx",
+        "Content-Type",
+        "message/rfc822");
+    assertRefused(own, "raw@http.example", "app a@app.example [raw@http.example] 400 ");
+    own.post(
+        "/v1/messages",
+        "{'color': 'red', 'from': 'A <a@app.example>', 'cc': [{'name': 'B', 'address': 'invalid@http.example'}]}");
+    assertRefused(
+        own, "invalid@http.example", "app a@app.example [invalid@http.example] 400 InvalidField: ");
+
+    json(
+        own.post(
+            "/v1/messages/batch",
+            "[%s, %s, {'to': 'three@http.example'}]"
+                .formatted(mail.formatted("app", "one"), mail.formatted("foreign", "two"))));
+    assertThat(refused(own, "one@http.example")).isEmpty();
+    assertRefused(own, "two@http.example", "app a@foreign.example [two@http.example] 403 ");
+    assertRefused(own, "three@http.example", "app  [three@http.example] 400 ");
+    own.post(
+        "/emails/batch",
+        "[%s, %s]".formatted(mail.formatted("foreign", "cause"), mail.formatted("app", "unsent")));
+    assertRefused(own, "unsent@http.example", "app a@app.example [unsent@http.example] 403 ");
+
+    json(
+        operator.post(
+            "/v1/admin/suspensions", "{'target': {'account': 'app'}, 'reason': 'unpaid'}"));
+    Await.until(
+        TIMEOUT,
+        "the address in an unread body",
+        () ->
+            own.post("/v1/messages", mail.formatted("app", "unread")).statusCode() == 429
+                && !refused(own, "unread@http.example").isEmpty());
+    assertRefused(
+        own,
+        "unread@http.example",
+        "app a@app.example [unread@http.example] 429 AccountSuspended: ");
+  }
+
+  @Test
+  void a_flood_of_refusals_writes_nothing_to_the_queue() throws Exception {
+    node.setAccount(account("flood", "flood.example"));
+    int refusals = 1_000;
+    try (SmtpClientSession session = node.smtp().as("flood").connect()) {
+      long before = appliedEntries();
+      for (int i = 0; i < refusals; i++) {
+        assertThat(session.command("MAIL FROM:<" + i + "@foreign.example>").code()).isEqualTo(550);
+      }
+      assertRefused(operator, "999@foreign.example", "flood 999@foreign.example [] 550");
+      // Periodic tasks write a few entries.
+      assertThat(appliedEntries() - before).isLessThan(refusals / 4);
+    }
+  }
+
+  private long appliedEntries() {
+    List<JsonNode> indexes = json(operator.get("/v1/admin/status")).findValues("appliedIndex");
+    assertThat(indexes).isNotEmpty();
+    return indexes.stream().mapToLong(JsonNode::asLong).sum();
   }
 
   @Test

@@ -265,6 +265,10 @@ class SendApiTest extends SendApiCase {
     HttpResponse<String> large =
         post(MESSAGES, message("large", ", \"html\": \"" + "x".repeat(1_100_000) + "\""));
     assertThat(large.statusCode()).isEqualTo(413);
+    String refused = "/v1/refused-submissions";
+    assertThat(checked("get", refused, get(refused + "?limit=1")).body())
+        .contains("413 TooLarge", "\"recipients\":1");
+    assertThat(checked("get", refused, get(refused + "?address=ada")).statusCode()).isEqualTo(400);
     HttpResponse<String> none = post(MESSAGES, "{\"from\": ");
     assertThat(none.statusCode()).isEqualTo(400);
     // Errors of the ZoneMTA API keep the format of ZoneMTA.

@@ -32,6 +32,7 @@ import io.mailraft.feedback.unsubscribe.UnsubscribeParsers;
 import io.mailraft.feedback.webhook.WebhookResponse;
 import io.mailraft.ingress.http.HttpParsers;
 import io.mailraft.ingress.http.resend.ResendParsers;
+import io.mailraft.ingress.http.submission.PartialEnvelope;
 import io.mailraft.ingress.http.submission.SubmissionParsers;
 import io.mailraft.ingress.http.v1.BatchParsers;
 import io.mailraft.ingress.smtp.SmtpParsers;
@@ -407,6 +408,12 @@ final class ForeignParsers {
             .example(json("{'template':{},'messages':[{'data':{}}]}"))
             .special(JSON, "…")
             .within(json("[{'a':…}]"), JSON_VALUES)
+            .shapes("[«{},»{}]"),
+        ofBytes("refused-json", PartialEnvelope::ofJson)
+            .covers("PartialEnvelope")
+            .example(json("{'from':'a@example.com','to':[{'address':'b@example.net'}]}"))
+            .special(JSON, "…")
+            .within(json("{'to':…}"), JSON_VALUES)
             .shapes("[«{},»{}]"),
         ofBytes("template-data", BatchParsers::merge)
             .covers("TemplateMerger MergeData")

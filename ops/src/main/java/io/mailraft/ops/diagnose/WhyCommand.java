@@ -4,6 +4,8 @@ import io.mailraft.api.admin.FindDeliveriesRequest;
 import io.mailraft.api.admin.FindDeliveriesResponse;
 import io.mailraft.api.admin.FoundDelivery;
 import io.mailraft.api.admin.QueueAdminGrpc;
+import io.mailraft.api.admin.RefusedSubmission;
+import io.mailraft.api.admin.RefusedSubmissionList;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.admin.WaitingDelivery;
 import io.mailraft.api.admin.WhyRequest;
@@ -25,7 +27,8 @@ import picocli.CommandLine.Parameters;
       "Shows what each delivery of a message waits for: its next retry, a throttle, a connection, a"
           + " suspended or unserved zone, a blocklisted source, or its release. For an attempt in"
           + " progress it shows the node and the SMTP command.",
-      "For a mail address, lists the newest messages to it, with their ids, states and last replies.",
+      "For a mail address, lists the newest messages to it, with their ids, states and last replies,"
+          + " and the submissions to or from it that Mailraft has refused.",
       "Exit status: 0; 1 if there is no such message, 2 if the id is invalid, 3 if the node cannot"
           + " be reached."
     })
@@ -69,6 +72,7 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
         rpc(
             QueueAdminGrpc.getFindDeliveriesMethod(),
             FindDeliveriesRequest.newBuilder().setRecipient(id).setLimit(FOUND_MAX).build());
+    RefusedSubmissionList refused = response.getRefused();
     output(
         response,
         out -> {
@@ -90,14 +94,52 @@ public final class WhyCommand extends AdminCommand implements Callable<Integer> 
               out.println("There are older messages.");
             }
           }
+          if (refused.getSubmissionsCount() > 0) {
+            if (response.getDeliveriesCount() > 0) {
+              out.println();
+            }
+            print(refused, out);
+          }
         });
-    if (response.getDeliveriesCount() == 0) {
+    if (refused.getMissingNodesCount() > 0) {
+      err()
+          .println(
+              ConsoleText.printable(
+                  "no answer from "
+                      + String.join(", ", refused.getMissingNodesList())
+                      + "; the submissions that were refused there are missing"));
+    }
+    if (response.getDeliveriesCount() == 0 && refused.getSubmissionsCount() == 0) {
       err()
           .println(
               ConsoleText.printable("no message to " + id + " found, or its record has expired"));
       return ExitStatus.FAILED;
     }
     return 0;
+  }
+
+  private static void print(RefusedSubmissionList refused, PrintWriter out) {
+    ConsoleText.Table table =
+        new ConsoleText.Table(
+            "REFUSED", "TIMES", "NODE", "CLIENT", "ACCOUNT", "FROM", "TO", "REPLY");
+    for (RefusedSubmission submission : refused.getSubmissionsList()) {
+      int recipients = submission.getRecipientCount();
+      table.row(
+          ConsoleText.time(submission.getTimeMillis()),
+          submission.getCount(),
+          submission.getNode(),
+          submission.getOrigin(),
+          submission.getAccount().isEmpty() ? "-" : submission.getAccount(),
+          "<" + submission.getSender() + ">",
+          recipients == 0
+              ? "-"
+              : submission.getRecipients(0) + (recipients > 1 ? " +" + (recipients - 1) : ""),
+          submission.getReply());
+    }
+    table.print(out);
+    if (refused.getMore()) {
+      out.println("There are older refused submissions.");
+    }
   }
 
   private static void print(WhyResponse why, PrintWriter out) {

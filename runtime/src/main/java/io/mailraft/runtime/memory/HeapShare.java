@@ -47,14 +47,16 @@ public enum HeapShare {
   SITE_CACHE(Kind.DELIVERY, 16, 0, 32),
   STS_CACHE(Kind.DELIVERY, 32, 0, 32),
   SUPPRESSION_FILTER(Kind.DELIVERY, 25, 0, 120),
-  WEBHOOK_EVENTS(Kind.DELIVERY, 16, 0, 64);
+  WEBHOOK_EVENTS(Kind.DELIVERY, 16, 0, 64),
+  REFUSED_SUBMISSIONS(Kind.DIAGNOSIS, 64, 0, 32);
 
   /** Purpose of a share. */
   enum Kind {
     PARENT,
     CLIENT,
     REPLICATION,
-    DELIVERY
+    DELIVERY,
+    DIAGNOSIS
   }
 
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();

@@ -11,6 +11,7 @@ import com.microsoft.playwright.options.ColorScheme;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
+import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.testkit.FakeDnsServer;
 import io.mailraft.testkit.SinkAction;
@@ -186,6 +187,29 @@ class ConsoleTest {
     assertThat(page.locator(".waiting")).containsText(reply);
     console.button("Read header and text").click();
     assertThat(page.locator("pre.content")).containsText("Subject: =?utf-8?B?");
+  }
+
+  @Test
+  void the_search_shows_complaints_and_refused_submissions() throws Exception {
+    String id = send("angry@search.example");
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the delivery",
+        () -> CommandResult.of(node, "why", id).text().contains(": delivered"));
+    byte[] complaint = "{\"recipient\": \"angry@search.example\"}".getBytes(StandardCharsets.UTF_8);
+    assertThat(
+            http.post("/v1/messages/" + id + "/complaint", "application/json", complaint).status())
+        .isLessThan(300);
+    assertThat(CommandResult.expect(0, node, "why", "angry@search.example"))
+        .contains("delivered, complained");
+    assertThat(http.send("{'to': 'angry@search.example', 'text': 'x'}").status()).isEqualTo(400);
+
+    check(new Visit("messages?q=angry@search.example", "from: is missing"));
+    assertThat(page.locator("main")).containsText("complained");
+    console.show("messages?state=refused");
+    assertThat(page.locator("[aria-labelledby=refused]")).containsText("angry@search.example");
+    console.show("messages/" + id);
+    assertThat(page.locator("header.message")).containsText("complained");
   }
 
   /** Creates an entry for each list of the console. */

@@ -49,6 +49,7 @@ class NoMajorityTest {
     try (ClusterRun run =
         ClusterRun.start("no-majority", 2, this::sink, options -> options.withSettings(SETTINGS))) {
       NodeProcess remaining = run.follower();
+      NodeProcess leader = run.leader();
       run.accepted(remaining, TestMessage.of(12, 2, 1000, 1));
       try (HttpCalls http = new HttpCalls(remaining);
           ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -59,7 +60,7 @@ class NoMajorityTest {
         Await.until(
             ClusterRun.TIMEOUT, "no refusal is open in the log", () -> !logsRefusal(remaining));
         int earlierLines = lines(remaining).size();
-        run.leader().kill();
+        leader.kill();
 
         Future<Answer> posted =
             threads.submit(
@@ -80,6 +81,8 @@ class NoMajorityTest {
             "the node reports that it is not ready",
             () -> run.cluster.httpStatus(remaining, "/readyz") == 503);
         assertRefusalsAreLogged(remaining, earlierLines);
+        assertThat(CommandResult.expect(0, remaining, "why", "none@b.example"))
+            .contains("503 NoMajority", "no answer from " + leader.id());
       }
 
       run.cluster.startAll(ClusterRun.TIMEOUT);
@@ -88,6 +91,9 @@ class NoMajorityTest {
       run.accepted(remaining, TestMessage.of(12, 3, 1000, 1));
       assertThat(run.settle().acceptedMessages()).isEqualTo(2);
       run.assertReplicasEqual();
+      assertThat(CommandResult.expect(0, leader, "why", "None@b.example"))
+          .contains(" " + remaining.id() + " ", "<a@a.example>", "503 NoMajority")
+          .doesNotContain("no answer");
     }
   }
 
@@ -134,7 +140,7 @@ class NoMajorityTest {
         .filteredOn(line -> line.contains("refused") || line.startsWith("\t"))
         .satisfiesExactlyInAnyOrder(
             line -> assertThat(line).contains(" ERROR AcceptanceLog mail is refused reason="),
-            line -> assertThat(line).contains(" refused listener=api", "\"451 4.3.0 "),
+            line -> assertThat(line).contains(" refused listener=api", "\"503 NoMajority: "),
             line -> assertThat(line).contains(" refused listener=feeder", "\"451 4.3.0 "));
   }
 

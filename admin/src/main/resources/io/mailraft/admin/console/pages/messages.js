@@ -2,13 +2,16 @@
 import { useEffect, useState } from "preact/hooks";
 import { get, paths } from "../api.js";
 import { LogSearch } from "../log.js";
+import { RefusedSubmissions } from "../refused.js";
 import { changeFilters, link, open } from "../router.js";
 import { Choice, DeliveryState, Empty, Problem, Table, Text, Time, html, number } from "../ui.js";
 
 const ID = /^[0-9a-f]{18}$/;
 const DOMAIN = /^[^\s.]+\.\S+$/;
 const PAGE_SIZE = 50;
-const STATES = [["", "any"], "queued", ["claimed", "in progress"], "deferred", "held", "delivered", "bounced", "expired", "cancelled", "suppressed"];
+/** Choice among the states that shows only refused submissions, which never became messages. */
+const REFUSED = "refused";
+const STATES = [["", "any"], "queued", ["claimed", "in progress"], "deferred", "held", "delivered", "bounced", "expired", "cancelled", "suppressed", REFUSED];
 
 /** Opens the message with this id, or searches for the text. */
 export function search(text) {
@@ -18,6 +21,9 @@ export function search(text) {
 
 /** Returns the searches for a text, because each search of the API has one meaning. */
 function searches(text, state) {
+  if (state === REFUSED) {
+    return [];
+  }
   if (text === "") {
     return [{ state }];
   }
@@ -63,6 +69,8 @@ export function Messages({ route }) {
   const text = route.query.get("q") ?? "";
   const state = route.query.get("state") ?? "";
   const { key, messages, open: rest, loading, error, more } = useSearch(text, state);
+  const address = !text.includes("@") && DOMAIN.test(text) ? "@" + text : text;
+  const showsRefused = state === REFUSED || (state === "" && address.includes("@") && !address.startsWith("<"));
   return html`
     <h1>Messages</h1>
     <div class="toolbar">
@@ -71,12 +79,13 @@ export function Messages({ route }) {
     </div>
     <${Problem} error=${error} />
     ${messages.length > 0 && html`<${MessageTable} messages=${messages} />`}
-    ${messages.length === 0 && !loading && !error && rest.length === 0 && html`<${Empty}>No message matches. The subject is searched by whole words.<//>`}
+    ${state !== REFUSED && messages.length === 0 && !loading && !error && rest.length === 0 && html`<${Empty}>No message matches. The subject is searched by whole words.<//>`}
     <p>
       ${rest.length > 0 && html`<button type="button" disabled=${loading} onClick=${more}>More</button>`}
       ${loading && html` <span class="muted" role="status">Searching…</span>`}
     </p>
-    ${text.indexOf("@") > 0 && key === `${state} ${text}` && html`<${LogSearch} key=${text} text=${text} atOnce=${messages.length === 0} />`}
+    ${showsRefused && html`<${RefusedSubmissions} key=${address} address=${address} always=${state === REFUSED} />`}
+    ${state !== REFUSED && text.indexOf("@") > 0 && key === `${state} ${text}` && html`<${LogSearch} key=${text} text=${text} atOnce=${messages.length === 0} />`}
   `;
 }
 

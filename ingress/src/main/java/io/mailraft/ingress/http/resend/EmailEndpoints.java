@@ -11,6 +11,7 @@ import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
+import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.v1.IdempotencyKeyHeader;
 import io.mailraft.ingress.http.v1.MessageSubmitter;
@@ -73,13 +74,14 @@ final class EmailEndpoints {
     this.access = access;
   }
 
-  void send(HttpCall exchange) throws IOException, QueueException {
+  void send(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     RequestPreconditions.json(exchange, context);
-    ApiClient client = RequestPreconditions.sender(exchange, context);
+    ApiClient client = RequestPreconditions.sender(exchange, context, log);
     Optional<IdempotencyKeyHeader> key = IdempotencyKeyHeader.of(exchange, client);
     MessageSubmitter.Submitted submitted;
     try (HeapReservation heap = context.heap().share(exchange.clientName())) {
-      submitted = submitter.submit(exchange.body(), client, key, heap);
+      submitted = submitter.submit(exchange.body(), client, key, heap, log);
+      log.onAccepted();
     }
     // The response follows the return of submit: a majority now has the message on disk (I1).
     String id = submitted.submission().accepted().id().toString();

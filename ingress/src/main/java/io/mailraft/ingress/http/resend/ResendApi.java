@@ -7,6 +7,7 @@ import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.v1.BatchEndpoint;
 import io.mailraft.ingress.http.v1.MessageSubmitter;
@@ -35,13 +36,13 @@ public final class ResendApi {
       server
           .route()
           .post(path)
-          .build(service(AccessRight.SEND, emails::send))
+          .build(submitService(emails::send))
           .route()
           .get(path)
           .build(service(AccessRight.READ, emails::list))
           .route()
           .post(path + "/batch")
-          .build(service(AccessRight.SEND, batch))
+          .build(submitService(batch))
           .route()
           .get(path + "/{id}")
           .build(shared.statusService(emails::get, ResendErrors.FORMAT))
@@ -55,11 +56,14 @@ public final class ResendApi {
   }
 
   private HttpService service(AccessRight right, BlockingCalls.Call call) {
-    return shared.service(
-        right,
-        exchange -> {
+    return shared.service(right, call, ResendErrors.FORMAT);
+  }
+
+  private HttpService submitService(RefusalLog.Call call) {
+    return shared.submitService(
+        (exchange, log) -> {
           try {
-            call.serve(exchange);
+            call.serve(exchange, log);
           } catch (QueueException e) {
             if (e.reason() == QueueException.Reason.KEY_USED) {
               throw new ApiException(HttpStatus.CONFLICT, "KeyUsed", e.text());

@@ -4,7 +4,6 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.memory.HeapBudget;
@@ -107,7 +106,7 @@ public final class BlockingCalls implements AutoCloseable {
                   threads.execute(
                       () -> {
                         thread.complete(Thread.currentThread());
-                        run(call, exchange, context, permit);
+                        run(call, exchange, permit);
                       }),
               () -> exchange.fail(refusal(limiter.hasFairShare(client))));
       return HttpResponse.of(exchange.answer());
@@ -124,12 +123,11 @@ public final class BlockingCalls implements AutoCloseable {
         Optional.of(ErrorMapper.SOON));
   }
 
-  private static void run(
-      Call call, HttpCall exchange, ServiceRequestContext context, KeyedPermits.Permit permit) {
+  private static void run(Call call, HttpCall exchange, KeyedPermits.Permit permit) {
     try {
       call.serve(exchange);
     } catch (IOException | QueueException | RuntimeException e) {
-      exchange.fail(ErrorMapper.of(e, context.method() + " " + context.path()));
+      exchange.fail(e);
     } finally {
       permit.release();
       exchange.end();

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -57,6 +58,8 @@ public final class HttpCall {
   private long heldBytes = UNRESERVED_BYTES;
 
   private Runnable beforeSuccess = () -> {};
+  private Consumer<ApiError> beforeFailure = _ -> {};
+  private int keptBodyBytes;
 
   HttpCall(
       ServiceRequestContext context,
@@ -175,9 +178,34 @@ public final class HttpCall {
   /** Returns the body from its first byte. Must be called only once. */
   public InputStream body() {
     RequestBodyStream opened =
-        new RequestBodyStream(request, context.eventLoop(), stallTimeout, bodyTimeout);
+        new RequestBodyStream(
+            request, context.eventLoop(), stallTimeout, bodyTimeout, keptBodyBytes);
     body = Optional.of(opened);
     return opened;
+  }
+
+  /** Keeps the first bytes of the body for {@link #bodyStart}. Must precede {@link #body}. */
+  public void keepBodyStart(int bytes) {
+    keptBodyBytes = (int) Math.min(bytes, contentLength().orElse(bytes));
+  }
+
+  /**
+   * Returns the kept bytes of the body of a request that has failed.
+   *
+   * @param wait longest time for those that have not arrived yet
+   */
+  public byte[] bodyStart(Duration wait) {
+    if (body.isEmpty()) {
+      var _ = body();
+    }
+    return body.orElseThrow().start(wait);
+  }
+
+  /**
+   * Sets an action that runs before the error response to an exception, if the client waits for it.
+   */
+  public void beforeFailure(Consumer<ApiError> action) {
+    beforeFailure = action;
   }
 
   /** Sends a small JSON document. */
@@ -259,6 +287,15 @@ public final class HttpCall {
     ResponseStream opened = new ResponseStream(writer, stallTimeout);
     stream = Optional.of(opened);
     return opened;
+  }
+
+  /** Sends the error response to an exception of the call. */
+  void fail(Exception thrown) {
+    ApiError error = ErrorMapper.of(thrown, context.method() + " " + context.path());
+    if (!(thrown instanceof ClientDisconnectedException)) {
+      beforeFailure.accept(error);
+    }
+    fail(error);
   }
 
   /** Sends an error response, or aborts the response if it has already started. */

@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.runtime.file.BlockInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -34,19 +35,28 @@ final class RequestBodyStream extends BlockInputStream implements Subscriber<Htt
   private final LinkedBlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final Executor eventLoop;
   private final long stallTimeoutNanos;
-  private final long deadlineNanos;
+  private long deadlineNanos;
+  private final ByteArrayOutputStream start = new ByteArrayOutputStream(0);
+  private final int startBytes;
   private volatile Optional<Subscription> subscription = Optional.empty();
   private byte[] block = new byte[0];
   private int position;
   private boolean ended;
+  private boolean closed;
 
   /**
    * @param eventLoop event loop of the connection
    * @param stallTimeout longest time without data from the client
    * @param bodyTimeout longest time for the complete body
+   * @param startBytes number of bytes that are kept for {@link #start}
    */
   RequestBodyStream(
-      HttpRequest request, Executor eventLoop, Duration stallTimeout, Duration bodyTimeout) {
+      HttpRequest request,
+      Executor eventLoop,
+      Duration stallTimeout,
+      Duration bodyTimeout,
+      int startBytes) {
+    this.startBytes = startBytes;
     this.eventLoop = eventLoop;
     this.stallTimeoutNanos = stallTimeout.toNanos();
     this.deadlineNanos = System.nanoTime() + bodyTimeout.toNanos();
@@ -90,12 +100,26 @@ final class RequestBodyStream extends BlockInputStream implements Subscriber<Htt
     return step;
   }
 
+  /** Returns the start of the body, as far as it arrives in time. Ends the use of this stream. */
+  byte[] start(Duration wait) {
+    deadlineNanos = System.nanoTime() + (closed ? 0 : wait.toNanos());
+    try {
+      while (!ended && start.size() < startBytes) {
+        ended = !next();
+      }
+    } catch (IOException e) {
+      ended = true; // The request has failed already, and the client owes no more of it.
+    }
+    return start.toByteArray();
+  }
+
   /** Waits for the next block. Returns false at the end of the body. */
   private boolean next() throws IOException {
     switch (await()) {
       case Event.Block(HttpData data) -> {
         block = data.array();
         position = 0;
+        start.write(block, 0, Math.min(block.length, startBytes - start.size()));
         subscription.ifPresent(open -> open.request(1));
         return true;
       }
@@ -125,6 +149,7 @@ final class RequestBodyStream extends BlockInputStream implements Subscriber<Htt
   /** Stops reading. The rest of the body is discarded. */
   @Override
   public void close() {
+    closed = true;
     // The server answers 500 if another thread cancels the body while it adds a piece.
     eventLoop.execute(() -> subscription.ifPresent(Subscription::cancel));
   }

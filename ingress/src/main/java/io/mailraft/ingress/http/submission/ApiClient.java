@@ -25,7 +25,7 @@ import java.util.Optional;
  */
 public record ApiClient(
     String user, InetAddress origin, boolean trusted, String tls, SenderRights rights) {
-  private static final String PROTOCOL = "HTTP";
+  static final String PROTOCOL = "HTTP";
   private static final String USER = "X-Authenticated-User";
   private static final String ORIGIN = "X-Originating-IP";
   private static final int USER_CHARS_MAX = 256;

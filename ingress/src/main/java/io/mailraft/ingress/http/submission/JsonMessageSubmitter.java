@@ -27,6 +27,7 @@ public final class JsonMessageSubmitter {
    * (I1).
    *
    * @param heap heap reservation for the envelope
+   * @param log receives the envelope
    * @throws QueueException if the queue rejected the message, or if the result is unknown
    * @throws IOException if the message is invalid or cannot be read
    */
@@ -35,23 +36,13 @@ public final class JsonMessageSubmitter {
       HttpSubmissionContext context,
       ApiClient client,
       SubmissionOptions options,
-      HeapReservation heap)
+      HeapReservation heap,
+      RefusalLog log)
       throws IOException, QueueException {
     draft.check();
     Optional<MailEnvelope> named = draft.envelope();
-    return RefusalLog.logged(
-        context, client, named, () -> submit(draft, named, context, client, options, heap));
-  }
-
-  private static Submitted submit(
-      MessageDraft draft,
-      Optional<MailEnvelope> named,
-      HttpSubmissionContext context,
-      ApiClient client,
-      SubmissionOptions options,
-      HeapReservation heap)
-      throws IOException, QueueException {
     if (named.isPresent()) {
+      log.onEnvelope(named.get());
       StreamedSubmission.check(named.get(), draft.dsn(), context);
       Optional<Submitted> earlier = findRepeated(named.get(), context, options);
       if (earlier.isPresent()) {
@@ -73,6 +64,7 @@ public final class JsonMessageSubmitter {
                   submission.headerFields(), AddressLimit.of(context.maxRecipients(), heap));
       if (named.isEmpty()) {
         // For a raw message, the envelope is known only after its header fields are read.
+        log.onEnvelope(mail);
         StreamedSubmission.check(mail, draft.dsn(), context);
         Optional<Submitted> earlier = findRepeated(mail, context, options);
         if (earlier.isPresent()) {

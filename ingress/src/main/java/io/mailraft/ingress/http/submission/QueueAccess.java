@@ -143,6 +143,11 @@ public final class QueueAccess {
         .orElseGet(() -> !accounts.getAsBoolean());
   }
 
+  /** Returns the owners whose mail the client may read. */
+  public OwnerFilter readable(HttpCall exchange) throws ApiException {
+    return filter(exchange, AccessRight.READ);
+  }
+
   /** Returns estimates of waiting times for the messages that the client may read. */
   public WaitEstimates estimates(HttpCall exchange, LongReads.Read read) throws ApiException {
     return queue.estimates(filter(exchange, AccessRight.READ), read);

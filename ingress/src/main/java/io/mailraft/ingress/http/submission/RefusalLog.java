@@ -1,60 +1,135 @@
 package io.mailraft.ingress.http.submission;
 
-import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.ClientDisconnectedException;
+import io.mailraft.ingress.http.server.ApiError;
+import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.MessageLog;
-import io.mailraft.mail.InputException;
+import io.mailraft.ingress.submission.RefusedMessage;
+import io.mailraft.mail.address.Mailbox;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.security.account.Account;
 import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
-/** Entries of the message log for messages that were refused over HTTP. */
+/**
+ * Recorder of the refusal of a request that submits mail, or of one message of a batch. It collects
+ * what becomes known about the submission. One thread uses it at a time.
+ */
 public final class RefusalLog {
-  private RefusalLog() {}
+  /** Longest delay of an error response for a body that has not arrived yet. */
+  private static final Duration BODY_WAIT = Duration.ofMillis(500);
 
-  /** Submission of one message. */
+  private final HttpCall exchange;
+  private final HttpSubmissionContext context;
+  private final List<RefusalLog> parts = new ArrayList<>();
+  private Optional<ApiClient> client;
+  private Optional<MailEnvelope> envelope = Optional.empty();
+  private Optional<PartialEnvelope> partial = Optional.empty();
+  private boolean ended;
+
+  /** Handler of a request that submits mail. */
   @FunctionalInterface
-  public interface Submission<T> {
-    /** Submits the message. */
-    T run() throws IOException, QueueException;
+  public interface Call {
+    /** Serves a request. The log records an exception as a refusal. */
+    void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException;
   }
 
-  /**
-   * Runs a submission and logs its failure.
-   *
-   * @param mail envelope, if it is known before the content
-   */
-  public static <T> T logged(
-      HttpSubmissionContext context,
-      ApiClient client,
-      Optional<MailEnvelope> mail,
-      Submission<T> submission)
-      throws IOException, QueueException {
-    try {
-      return submission.run();
-    } catch (ClientDisconnectedException e) {
-      throw e; // The client gave up; nothing was refused.
-    } catch (IOException | QueueException e) {
-      MessageLog.refused(
-          client
-              .clientInfo()
-              .refused(
-                  context.context().listener(),
-                  mail.map(MailEnvelope::sender).orElse(""),
-                  mail.map(envelope -> envelope.recipients().size()).orElse(0),
-                  reply(e)));
-      throw e;
+  private RefusalLog(HttpCall exchange, HttpSubmissionContext context, Optional<ApiClient> client) {
+    this.exchange = exchange;
+    this.context = context;
+    this.client = client;
+  }
+
+  /** Returns the log of a request whose body has not been read yet. */
+  static RefusalLog of(HttpCall exchange, HttpSubmissionContext context) {
+    RefusalLog log = new RefusalLog(exchange, context, Optional.empty());
+    exchange.keepBodyStart(PartialEnvelope.START_BYTES);
+    exchange.beforeFailure(log::onRequestFailed);
+    return log;
+  }
+
+  /** Returns the log of a message of a batch. A failure of the request refuses the open ones. */
+  public RefusalLog addPart() {
+    RefusalLog part = new RefusalLog(exchange, context, client);
+    parts.add(part);
+    return part;
+  }
+
+  void onClient(ApiClient known) {
+    client = Optional.of(known);
+  }
+
+  /** Called as soon as the envelope is known. */
+  public void onEnvelope(MailEnvelope known) {
+    envelope = Optional.of(known);
+  }
+
+  /** Looks for addresses in a message of a batch, unless its envelope is known. */
+  public void findAddresses(InputStream json) throws IOException {
+    if (envelope.isEmpty()) {
+      partial = Optional.of(PartialEnvelope.ofJson(json.readNBytes(PartialEnvelope.START_BYTES)));
     }
   }
 
-  private static String reply(Exception failure) {
-    return switch (failure) {
-      case QueueException e -> e.reason().code() + " " + e.reason().enhanced() + " " + e.text();
-      case ApiException e -> e.code() + ": " + e.getMessage();
-      case InputException e -> e.fault().code() + ": " + e.getMessage();
-      default -> HttpStatus.SERVICE_UNAVAILABLE + ": " + failure.getMessage();
-    };
+  /** Called after the message is accepted. A later failure of the request is no refusal. */
+  public void onAccepted() {
+    end();
+  }
+
+  private void end() {
+    ended = true;
+    envelope = Optional.empty();
+    partial = Optional.empty();
+  }
+
+  private void onRequestFailed(ApiError error) {
+    if (!parts.isEmpty()) {
+      parts.forEach(part -> part.onRefused(error));
+      return;
+    }
+    if (!ended && envelope.isEmpty()) {
+      byte[] start = exchange.bodyStart(BODY_WAIT);
+      partial =
+          Optional.of(
+              exchange.contentType().filter(type -> type.type().equals("message")).isPresent()
+                  ? PartialEnvelope.ofRaw(exchange.query("from"), exchange.queries("to"), start)
+                  : PartialEnvelope.ofJson(start));
+    }
+    onRefused(error);
+  }
+
+  /** Records the refusal, unless the message was accepted or refused before. */
+  public void onRefused(ApiError error) {
+    if (ended) {
+      return;
+    }
+    RefusedMessage refusal =
+        new RefusedMessage(
+            context.context().listener(),
+            ApiClient.PROTOCOL,
+            client.map(ApiClient::origin).orElseGet(exchange::client),
+            client.map(ApiClient::user).or(() -> exchange.account().map(Account::id)).orElse(""),
+            exchange.account().isEmpty()
+                && !AnonymousRights.of(context.listener(), exchange).contains(AccessRight.SEND),
+            envelope
+                .map(MailEnvelope::sender)
+                .or(() -> partial.map(PartialEnvelope::sender))
+                .orElse(""),
+            envelope
+                .map(mail -> mail.recipients().stream().map(Mailbox::address).toList())
+                .or(() -> partial.map(PartialEnvelope::recipients))
+                .orElse(List.of()),
+            error.status().code() + " " + error.code() + ": " + error.message());
+    end();
+    context.context().onRefused(refusal);
+    // Clients without the right to send must not be able to fill the log (I13).
+    if (client.isPresent()) {
+      MessageLog.refused(refusal);
+    }
   }
 }

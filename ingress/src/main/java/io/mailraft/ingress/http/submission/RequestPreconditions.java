@@ -8,7 +8,6 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.QueueException;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /** Checks of submission requests before their body is read. */
@@ -55,18 +54,13 @@ public final class RequestPreconditions {
    * @throws QueueException if the account of the client is suspended
    * @throws InputException if a header field that describes the client is invalid
    */
-  public static ApiClient sender(HttpCall exchange, HttpSubmissionContext context)
+  public static ApiClient sender(HttpCall exchange, HttpSubmissionContext context, RefusalLog log)
       throws IOException, QueueException {
     ApiClient client =
         ApiClient.of(exchange, context.trusted()).withRights(context.rights(exchange));
-    return RefusalLog.logged(
-        context,
-        client,
-        Optional.empty(),
-        () -> {
-          context.context().checkAccount(client.clientInfo());
-          return client;
-        });
+    log.onClient(client);
+    context.context().checkAccount(client.clientInfo());
+    return client;
   }
 
   /**

@@ -45,17 +45,33 @@ public record SubmissionEndpoints(
     return checked(AccessRight.READ, access::checkStatus, call, errors);
   }
 
+  /** Like {@link #service} with the right to send, for calls whose failure refuses a submission. */
+  public HttpService submitService(RefusalLog.Call call, ErrorFormat errors) {
+    return calls.service(
+        exchange -> {
+          RefusalLog log = RefusalLog.of(exchange, context);
+          checkOpen();
+          access.check(exchange, AccessRight.SEND);
+          call.serve(exchange, log);
+        },
+        errors);
+  }
+
+  private void checkOpen() throws ApiException {
+    if (!open.getAsBoolean()) {
+      throw new ApiException(
+          HttpStatus.SERVICE_UNAVAILABLE,
+          "Starting",
+          "this node is starting; try again later",
+          Optional.of(START_WAIT));
+    }
+  }
+
   private HttpService checked(
       AccessRight right, BlockingCalls.Call check, BlockingCalls.Call call, ErrorFormat errors) {
     return calls.service(
         exchange -> {
-          if (!open.getAsBoolean()) {
-            throw new ApiException(
-                HttpStatus.SERVICE_UNAVAILABLE,
-                "Starting",
-                "this node is starting; try again later",
-                Optional.of(START_WAIT));
-          }
+          checkOpen();
           check.serve(exchange);
           if (right == AccessRight.OPERATE) {
             access.freshness().catchUp();

@@ -4,12 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Throwables;
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
@@ -45,7 +46,7 @@ import java.util.concurrent.Future;
  * few messages are submitted at a time, so that they share log entries. Each message is submitted
  * independently of the others, unless the format asks for all or none.
  */
-public final class BatchEndpoint implements BlockingCalls.Call {
+public final class BatchEndpoint implements RefusalLog.Call {
   static final String DATA = "data";
   static final int MESSAGES_MAX = 1_000;
   static final int BODY_BYTES_MAX = 16 << 20;
@@ -124,13 +125,14 @@ public final class BatchEndpoint implements BlockingCalls.Call {
       int templateBytes,
       ApiClient client,
       Optional<IdempotencyKeyHeader> idempotencyKey,
-      BatchResponse results) {}
+      BatchResponse results,
+      List<RefusalLog> logs) {}
 
   @Override
-  public void serve(HttpCall exchange) throws IOException, QueueException {
+  public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     QueryParameters.of(exchange);
     RequestPreconditions.json(exchange, context);
-    ApiClient client = RequestPreconditions.sender(exchange, context);
+    ApiClient client = RequestPreconditions.sender(exchange, context, log);
     Optional<IdempotencyKeyHeader> idempotencyKey = IdempotencyKeyHeader.of(exchange, client);
     if (exchange.contentLength().orElse(0) > BODY_BYTES_MAX) {
       throw tooLarge();
@@ -152,7 +154,9 @@ public final class BatchEndpoint implements BlockingCalls.Call {
         if (parts.template().isPresent()) {
           template = Optional.of(tree(text, parts.template().get()));
         }
-        Batch batch = new Batch(text, template, templateBytes, client, idempotencyKey, results);
+        List<RefusalLog> logs = parts.messages().stream().map(_ -> log.addPart()).toList();
+        Batch batch =
+            new Batch(text, template, templateBytes, client, idempotencyKey, results, logs);
         if (allOrNone) {
           try (HeapReservation staging = stagingLimit.share(exchange.clientName())) {
             awaitRoom(exchange, staging, parts.messages().size());
@@ -166,13 +170,15 @@ public final class BatchEndpoint implements BlockingCalls.Call {
               index ->
                   report(
                       index,
+                      parts.messages().get(index),
                       batch,
                       () ->
                           submitItem(
                               submitter,
                               parts.messages().get(index),
                               idempotencyKey.map(key -> key.item(index, 0)),
-                              batch)));
+                              batch,
+                              logs.get(index))));
         }
       } finally {
         memory.get().close();
@@ -207,13 +213,17 @@ public final class BatchEndpoint implements BlockingCalls.Call {
                         submitter.staging(messages.get(index)),
                         items.get(index),
                         batch.idempotencyKey().map(key -> key.item(index, items.size())),
-                        batch));
+                        batch,
+                        batch.logs().get(index)));
               }
             } catch (IOException | QueueException e) {
               refusals.put(index, e);
             }
           });
       if (!refusals.isEmpty()) {
+        for (int i = 0; i < items.size(); i++) {
+          batch.logs().get(i).findAddresses(open(batch.text(), items.get(i).range()));
+        }
         Throwables.throwIfInstanceOf(refusals.firstEntry().getValue(), QueueException.class);
         throw (IOException) refusals.firstEntry().getValue();
       }
@@ -225,7 +235,11 @@ public final class BatchEndpoint implements BlockingCalls.Call {
                 commits.add(
                     threads.submit(
                         () -> {
-                          report(index, batch, () -> commit(messages.get(index), submitted));
+                          report(
+                              index,
+                              items.get(index),
+                              batch,
+                              () -> commit(messages.get(index), submitted));
                           return index;
                         })));
         await(commits);
@@ -350,33 +364,41 @@ public final class BatchEndpoint implements BlockingCalls.Call {
   }
 
   /** Submits a message and records its result. A failure does not affect other messages. */
-  private static void report(int index, Batch batch, Submission submission) throws IOException {
+  private static void report(int index, BatchReader.Item item, Batch batch, Submission submission)
+      throws IOException {
     MessageSubmitter.Submitted submitted;
     try {
       submitted = submission.run();
     } catch (IOException | QueueException | RuntimeException e) {
-      batch.results().refused(index, ErrorMapper.of(e, describe(index)));
+      refuse(index, item, batch, e);
       return;
     } catch (Error e) {
-      batch.results().refused(index, ErrorMapper.of(new IllegalStateException(e), describe(index)));
+      refuse(index, item, batch, new IllegalStateException(e));
       return;
     }
+    batch.logs().get(index).onAccepted();
     batch.results().accepted(index, submitted);
   }
 
-  private static String describe(int index) {
-    return "message " + index + " of a batch";
+  private static void refuse(int index, BatchReader.Item item, Batch batch, Exception cause)
+      throws IOException {
+    ApiError error = ErrorMapper.of(cause, "message " + index + " of a batch");
+    batch.results().refused(index, error);
+    RefusalLog log = batch.logs().get(index);
+    log.findAddresses(open(batch.text(), item.range()));
+    log.onRefused(error);
   }
 
   private MessageSubmitter.Submitted submitItem(
       MessageSubmitter target,
       BatchReader.Item item,
       Optional<IdempotencyKeyHeader> itemKey,
-      Batch batch)
+      Batch batch,
+      RefusalLog log)
       throws IOException, QueueException {
     if (batch.template().isEmpty() && !item.hasData()) {
       try (HeapReservation heap = heap()) {
-        return target.submit(open(batch.text(), item.range()), batch.client(), itemKey, heap);
+        return target.submit(open(batch.text(), item.range()), batch.client(), itemKey, heap, log);
       }
     }
     ObjectNode fields = tree(batch.text(), item.range());
@@ -391,7 +413,7 @@ public final class BatchEndpoint implements BlockingCalls.Call {
               return merged;
             });
       }
-      return target.submit(merged.read(0, merged.size()), batch.client(), itemKey, heap);
+      return target.submit(merged.read(0, merged.size()), batch.client(), itemKey, heap, log);
     }
   }
 

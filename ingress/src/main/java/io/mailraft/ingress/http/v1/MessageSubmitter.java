@@ -5,6 +5,7 @@ import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
+import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.json.RequestFingerprint;
 import io.mailraft.ingress.submission.AcceptedMessage;
@@ -74,12 +75,14 @@ public final class MessageSubmitter {
    * @param body JSON document
    * @param idempotencyKey key of the request, if it has one
    * @param heap heap reservation for the parsed document
+   * @param log receives the envelope
    */
   public Submitted submit(
       InputStream body,
       ApiClient client,
       Optional<IdempotencyKeyHeader> idempotencyKey,
-      HeapReservation heap)
+      HeapReservation heap,
+      RefusalLog log)
       throws IOException, QueueException {
     try (SpoolFile spool = spools.begin();
         JsonReader reader = new JsonReader(body, spool, heap, context.maxMessageBytes())) {
@@ -91,7 +94,8 @@ public final class MessageSubmitter {
       Optional<RequestKey> key =
           idempotencyKey.flatMap(header -> fingerprint.map(hash -> header.with(hash.value())));
       JsonMessageSubmitter.Submitted submission =
-          JsonMessageSubmitter.submit(draft, context, client, optionsReader.options(key), heap);
+          JsonMessageSubmitter.submit(
+              draft, context, client, optionsReader.options(key), heap, log);
       return new Submitted(submission, optionsReader.sendAtGiven());
     }
   }

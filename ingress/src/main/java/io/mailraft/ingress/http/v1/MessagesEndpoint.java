@@ -1,11 +1,11 @@
 package io.mailraft.ingress.http.v1;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
+import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.queue.model.QueueException;
@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** POST /v1/messages: submits a message in JSON. */
-final class MessagesEndpoint implements BlockingCalls.Call {
+final class MessagesEndpoint implements RefusalLog.Call {
   private final HttpSubmissionContext context;
   private final MessageSubmitter submitter;
 
@@ -28,14 +28,15 @@ final class MessagesEndpoint implements BlockingCalls.Call {
   }
 
   @Override
-  public void serve(HttpCall exchange) throws IOException, QueueException {
+  public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     QueryParameters.of(exchange);
     RequestPreconditions.json(exchange, context);
-    ApiClient apiClient = RequestPreconditions.sender(exchange, context);
+    ApiClient apiClient = RequestPreconditions.sender(exchange, context, log);
     Optional<IdempotencyKeyHeader> idempotencyKey = IdempotencyKeyHeader.of(exchange, apiClient);
     MessageSubmitter.Submitted submitted;
     try (HeapReservation heap = context.heap().share(exchange.clientName())) {
-      submitted = submitter.submit(exchange.body(), apiClient, idempotencyKey, heap);
+      submitted = submitter.submit(exchange.body(), apiClient, idempotencyKey, heap, log);
+      log.onAccepted();
     }
     // The response follows the return of submit: a majority now has the message on disk (I1).
     exchange.json(HttpStatus.ACCEPTED, Json.of(Accepted.of(null, submitted)));

@@ -42,10 +42,10 @@ public final class V1Api {
     server
         .route()
         .post("/v1/messages")
-        .build(service(AccessRight.SEND, messages))
+        .build(shared.submitService(messages, ProblemDetails.FORMAT))
         .route()
         .post("/v1/messages/batch")
-        .build(service(AccessRight.SEND, batch))
+        .build(shared.submitService(batch, ProblemDetails.FORMAT))
         .route()
         .delete("/v1/messages/{id}")
         .build(service(AccessRight.OPERATE, operations::cancel))

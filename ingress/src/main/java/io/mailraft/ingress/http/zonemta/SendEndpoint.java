@@ -2,11 +2,11 @@ package io.mailraft.ingress.http.zonemta;
 
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftReader;
-import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
+import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
@@ -18,7 +18,7 @@ import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 
 /** POST /send: submits a message in JSON. */
-final class SendEndpoint implements BlockingCalls.Call {
+final class SendEndpoint implements RefusalLog.Call {
   private final HttpSubmissionContext context;
   private final Spool spools;
 
@@ -28,9 +28,9 @@ final class SendEndpoint implements BlockingCalls.Call {
   }
 
   @Override
-  public void serve(HttpCall exchange) throws IOException, QueueException {
+  public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     RequestPreconditions.json(exchange, context);
-    ApiClient client = RequestPreconditions.sender(exchange, context);
+    ApiClient client = RequestPreconditions.sender(exchange, context, log);
     try (HeapReservation heap = context.heap().share(exchange.clientName());
         SpoolFile spool = spools.begin();
         JsonReader reader =
@@ -38,7 +38,8 @@ final class SendEndpoint implements BlockingCalls.Call {
       MessageDraft draft =
           MessageDraftReader.read(reader, AddressLimit.of(context.maxRecipients(), heap));
       JsonMessageSubmitter.Submitted submitted =
-          JsonMessageSubmitter.submit(draft, context, client, SubmissionOptions.NONE, heap);
+          JsonMessageSubmitter.submit(draft, context, client, SubmissionOptions.NONE, heap, log);
+      log.onAccepted();
       // The response follows the return of submit: a majority now has the message on disk (I1).
       SubmissionSupport.respond(exchange, submitted.mail(), submitted.accepted());
     }

@@ -1,7 +1,6 @@
 package io.mailraft.ingress.http.zonemta;
 
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HeaderEnvelope;
@@ -18,12 +17,11 @@ import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
-import java.util.Optional;
 
 /**
  * POST /send-raw: submits a complete message. The envelope is in the query or in the header fields.
  */
-final class SendRawEndpoint implements BlockingCalls.Call {
+final class SendRawEndpoint implements RefusalLog.Call {
   private final HttpSubmissionContext context;
 
   SendRawEndpoint(HttpSubmissionContext context) {
@@ -31,7 +29,7 @@ final class SendRawEndpoint implements BlockingCalls.Call {
   }
 
   @Override
-  public void serve(HttpCall exchange) throws IOException, QueueException {
+  public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     RequestPreconditions.check(
         exchange,
         context,
@@ -39,13 +37,13 @@ final class SendRawEndpoint implements BlockingCalls.Call {
             type.type().equals("message")
                 && (type.subtype().equals("rfc822") || type.subtype().equals("global")),
         "Content-Type: message/rfc822");
-    ApiClient client = RequestPreconditions.sender(exchange, context);
+    ApiClient client = RequestPreconditions.sender(exchange, context, log);
     try (HeapReservation heap = context.heap().share(exchange.clientName())) {
-      RefusalLog.logged(context, client, Optional.empty(), () -> submit(exchange, client, heap));
+      submit(exchange, client, heap, log);
     }
   }
 
-  private AcceptedMessage submit(HttpCall exchange, ApiClient client, HeapReservation heap)
+  private void submit(HttpCall exchange, ApiClient client, HeapReservation heap, RefusalLog log)
       throws IOException, QueueException {
     // The query is checked before the body is read.
     HeaderEnvelope envelope =
@@ -61,10 +59,11 @@ final class SendRawEndpoint implements BlockingCalls.Call {
       }
       submission.end();
       MailEnvelope mail = envelope.with(submission.headerFields());
+      log.onEnvelope(mail);
       AcceptedMessage accepted = submission.commit(mail, DsnOptions.NONE);
+      log.onAccepted();
       // The response follows the return of commit: a majority now has the message on disk (I1).
       SubmissionSupport.respond(exchange, mail, accepted);
-      return accepted;
     }
   }
 }

@@ -49,10 +49,10 @@ public final class ZoneMtaApi {
     server
         .route()
         .post("/send")
-        .build(service(AccessRight.SEND, send))
+        .build(shared.submitService(send, ErrorFormat.PLAIN))
         .route()
         .post("/send-raw")
-        .build(service(AccessRight.SEND, sendRaw))
+        .build(shared.submitService(sendRaw, ErrorFormat.PLAIN))
         .route()
         .get("/counter/zone/{zone}")
         .build(service(AccessRight.READ, counters::zone))

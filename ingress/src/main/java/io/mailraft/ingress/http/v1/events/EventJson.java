@@ -273,7 +273,8 @@ public final class EventJson {
     }
   }
 
-  static String time(long millis) {
+  /** Returns a time in the format of the API. */
+  public static String time(long millis) {
     return Instant.ofEpochMilli(millis).toString();
   }
 }
