@@ -24,14 +24,17 @@ import io.mailraft.api.admin.CreateOperationRequest;
 import io.mailraft.api.admin.DismissAlertsRequest;
 import io.mailraft.api.admin.EndActionsRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
+import io.mailraft.api.admin.HoldWarmUpRequest;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RecoverShardRequest;
+import io.mailraft.api.admin.ReleaseWarmUpRequest;
 import io.mailraft.api.admin.RemoveSuppressionsRequest;
 import io.mailraft.api.admin.ResumeRequest;
 import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
+import io.mailraft.api.admin.SetWarmUpRequest;
 import io.mailraft.api.admin.SkipRecordRequest;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
@@ -109,6 +112,14 @@ record AuditedChange(String action, String target, String settings, String reaso
           Optional.of(change(words(call.method()), "session " + ended.getId(), ended));
       case EndSessionsRequest ended when ended.getAccount().isEmpty() ->
           Optional.of(change(words(call.method()), ended.getAll() ? "all" : "operators", ended));
+      case HoldWarmUpRequest hold ->
+          Optional.of(change("hold warm-up", fields(hold.toBuilder().clearReason().build()), hold));
+      case ReleaseWarmUpRequest release ->
+          Optional.of(
+              change(
+                  "release warm-up", fields(release.toBuilder().clearReason().build()), release));
+      case SetWarmUpRequest set ->
+          Optional.of(change("set warm-up", fields(set.toBuilder().clearReason().build()), set));
       case RotateKeysRequest rotation ->
           Optional.of(change(words(call.method()), "cluster", rotation));
       case AddShardsRequest added ->

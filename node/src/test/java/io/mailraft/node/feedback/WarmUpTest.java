@@ -176,7 +176,7 @@ class WarmUpTest {
   void i7_a_fixed_schedule_limits_each_day_and_an_operator_holds_and_sets_its_steps()
       throws Exception {
     start("{ perDay: [1, 2, 3, 4] }");
-    var _ = node.setAccount(TestNode.account("ann").addRoles(Role.OPERATE));
+    var _ = node.setAccount(TestNode.account("ann").addRoles(Role.ADMIN));
     String waiting = send("user", "large.example", 7);
     var _ = await(LARGE, status -> status.getSent() == 1);
     assertThat(node.http().as("ann").get("/v1/admin/messages/" + waiting + "/why").body())
@@ -195,6 +195,8 @@ class WarmUpTest {
     assertThat(change("set", "\"step\": 5").statusCode()).isEqualTo(400);
     assertThat(change("set", "\"step\": 1, \"receiver\": \"x\"").statusCode()).isEqualTo(404);
     assertThat(change("set", "\"step\": 4").statusCode()).isEqualTo(200);
+    assertThat(node.http().as("ann").get("/v1/admin/audit").body())
+        .contains("set warm-up", "source n1, step 4");
     var _ = await(LARGE, status -> status.getSent() == 4);
     assertThat(arrived("large.example")).isEqualTo(5);
 

@@ -135,7 +135,7 @@ public final class WarmUps {
     long today = today();
     WarmUpResults results = new WarmUpResults(entries, now.settings(), today);
     for (ReceiverAction pause : now.actions().pauses()) {
-      if (pause.sinceMillis() / CountStore.DAY_MILLIS == today) {
+      if (pause.domain().isEmpty() && pause.sinceMillis() / CountStore.DAY_MILLIS == today) {
         results.addPause(pause.source(), pause.zone(), pause.site());
       }
     }

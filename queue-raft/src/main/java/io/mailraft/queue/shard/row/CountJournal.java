@@ -61,14 +61,15 @@ public final class CountJournal {
     void witness(StoredDelivery delivery, StoredEventOrBuilder event, int kinds) {
       if (kinds != 0) {
         // The address follows the name of the host.
-        String host = event.getNumber() == 0 ? "" : event.getHost().split(" ", 2)[0];
+        String host = event.getNumber() == 0 ? "" : event.getHost();
+        int space = host.indexOf(' ');
         witnesses.add(
             Witness.newBuilder()
                 .setMailbox(Evidence.mailbox(delivery))
                 .setKinds(kinds)
                 .setCategoryValue(event.getCategoryValue())
                 .setDomain(delivery.getDomain().hashCode())
-                .setHost(host)
+                .setHost(space < 0 ? host : host.substring(0, space))
                 .build());
       }
     }
