@@ -1,6 +1,7 @@
 package io.mailraft.torture.application;
 
 import com.google.protobuf.ByteString;
+import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ChangeMessageResponse;
@@ -9,6 +10,8 @@ import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetSecretRequest;
+import io.mailraft.api.admin.Suppression;
+import io.mailraft.api.admin.SuppressionsGrpc;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.TestMessage;
@@ -72,7 +75,8 @@ public final class Application implements AutoCloseable {
           MailKind.POOLED,
           MailKind.HELD,
           MailKind.CANCELLED,
-          MailKind.BOUNCED);
+          MailKind.BOUNCED,
+          MailKind.SUPPRESSED);
 
   @FunctionalInterface
   private interface Task {
@@ -118,12 +122,20 @@ public final class Application implements AutoCloseable {
             .setName(ApplicationServers.SECRET)
             .setValue(ByteString.copyFromUtf8(ApplicationServers.SECRET_VALUE))
             .build();
+    AddSuppressionsRequest suppression =
+        AddSuppressionsRequest.newBuilder()
+            .addEntries(
+                Suppression.newBuilder()
+                    .setAddress(Receivers.domain(MailKind.SUPPRESSED))
+                    .setReason("unsubscribed"))
+            .build();
     try {
       Await.until(
           timeout,
           "the cluster has the document of the application",
           () ->
               client.call(SecretsGrpc.getSetSecretMethod(), secret).isPresent()
+                  && client.call(SuppressionsGrpc.getAddMethod(), suppression).isPresent()
                   && applyDocument(0));
     } catch (TimeoutException e) {
       throw new TimeoutException(e.getMessage() + "; last error: " + client.lastError());
@@ -454,7 +466,7 @@ public final class Application implements AutoCloseable {
       case EXPIRING -> ", \"deliverBy\": \"" + MailRecord.DELIVER_WITHIN.toSeconds() + "s\"";
       case SCHEDULED, HELD, CANCELLED, BOUNCED ->
           ", \"sendAt\": \"" + MailRecord.SEND_AFTER.toSeconds() + "s\"";
-      case POOLED, THROTTLED, LINGERING, PROBE, POOLED_PROBE, PROXIED_PROBE -> "";
+      case POOLED, THROTTLED, LINGERING, SUPPRESSED, PROBE, POOLED_PROBE, PROXIED_PROBE -> "";
     };
   }
 

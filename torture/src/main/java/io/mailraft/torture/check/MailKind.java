@@ -22,6 +22,8 @@ public enum MailKind {
   CANCELLED,
   /** An operator bounces it before its {@code sendAt}. */
   BOUNCED,
+  /** Its domain is on the suppression list, with the reason {@code unsubscribed}. */
+  SUPPRESSED,
   /** Measures the service while a node is sick. Its zone has the default retries and timeouts. */
   PROBE,
 
@@ -43,7 +45,7 @@ public enum MailKind {
 
   /** Returns whether each accepted message of this kind must reach its receiver. */
   public boolean mustArrive() {
-    return this != EXPIRING && this != CANCELLED && this != BOUNCED;
+    return this != EXPIRING && this != CANCELLED && this != BOUNCED && this != SUPPRESSED;
   }
 
   /** Returns the name in ids and domains. */

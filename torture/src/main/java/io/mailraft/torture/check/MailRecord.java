@@ -129,6 +129,9 @@ public final class MailRecord {
         violation(Check.DEADLINE, "was attempted %.1f s after its deliverBy".formatted(late / 1e9));
       }
     }
+    if (kind == MailKind.SUPPRESSED) {
+      violation(Check.OPERATIONS, "was attempted although its recipient is suppressed");
+    }
     return ++attempts;
   }
 
@@ -205,9 +208,11 @@ public final class MailRecord {
       return;
     }
     String expected =
-        kind == MailKind.EXPIRING
-            ? "expired"
-            : stoppedState.filter(FINAL_EVENTS::contains).orElse("delivered");
+        switch (kind) {
+          case EXPIRING -> "expired";
+          case SUPPRESSED -> "suppressed";
+          default -> stoppedState.filter(FINAL_EVENTS::contains).orElse("delivered");
+        };
     if (finalEvents.size() != 1 || !finalEvents.containsValue(expected)) {
       violation(Check.WEBHOOKS, "has the final events " + finalEvents + " instead of " + expected);
     } else if (expected.equals("delivered") && arrivedNanos.isEmpty()) {

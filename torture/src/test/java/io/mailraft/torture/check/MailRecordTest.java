@@ -112,6 +112,19 @@ class MailRecordTest {
   }
 
   @Test
+  void i10_mail_to_a_recipient_who_unsubscribed_has_no_attempt_and_no_notification() {
+    MailRecord record = accepted(MailKind.SUPPRESSED);
+    record.onEvent("e2", "suppressed", "a1");
+    assertThat(record.isSettled()).isTrue();
+    record.checkEnd();
+    assertThat(failed()).isEmpty();
+    record.onAttempt(at(0), at(1));
+    record.onNotification("<1@example.com>");
+    record.checkEnd();
+    assertThat(failed()).containsExactlyInAnyOrder(Check.OPERATIONS, Check.NOTIFIED);
+  }
+
+  @Test
   void i2_expired_mail_needs_exactly_one_notification() {
     MailRecord record = accepted(MailKind.EXPIRING);
     record.onEvent("e2", "expired", "a1");
