@@ -29,6 +29,8 @@ import java.util.OptionalLong;
  * @param deadlineNanos {@link System#nanoTime} after which no attempt may begin; empty for no limit
  * @param addedHeader header fields that this attempt adds, each with its CRLF; usually empty
  * @param list list to which the message belongs; empty if none
+ * @param tag first tag of the message; empty if none
+ * @param isReport whether the message is a notification of this cluster, or a forwarded report
  */
 public record MessageMetadata(
     String sender,
@@ -49,7 +51,9 @@ public record MessageMetadata(
     long bornNanos,
     OptionalLong deadlineNanos,
     String addedHeader,
-    Optional<MailingList> list) {
+    Optional<MailingList> list,
+    String tag,
+    boolean isReport) {
 
   public MessageMetadata {
     signingKeys = List.copyOf(signingKeys);
@@ -91,7 +95,9 @@ public record MessageMetadata(
         bornNanos,
         OptionalLong.empty(),
         "",
-        Optional.empty());
+        Optional.empty(),
+        "",
+        false);
   }
 
   /**
@@ -119,7 +125,9 @@ public record MessageMetadata(
         bornNanos,
         deadlineNanos,
         header,
-        list);
+        list,
+        tag,
+        isReport);
   }
 
   /** Returns whether the content of both attempts is the same, for the same message. */

@@ -6,6 +6,9 @@ import java.util.Optional;
 /** Source of the envelope senders of attempts. Called on event loops, so it must not block. */
 @FunctionalInterface
 public interface ReturnPaths {
+  /** Name of the header field with the {@link #identifier} of a delivery. */
+  String IDENTIFIER_FIELD = "X-Mailraft-Delivery";
+
   /** All attempts have the envelope sender of the message. */
   ReturnPaths ORIGINAL = _ -> Optional.empty();
 
@@ -15,6 +18,15 @@ public interface ReturnPaths {
    * transaction for each recipient.
    */
   Optional<String> of(Claim claim);
+
+  /**
+   * Returns the signed text by which complaints are assigned to a delivery; empty if the cluster
+   * receives no reports. It is no address, because reporters mask addresses. Each delivery with an
+   * identifier needs a transaction of its own.
+   */
+  default Optional<String> identifier(Claim claim) {
+    return Optional.empty();
+  }
 
   /**
    * Returns the envelope sender that replaces the one of a forwarded message or a notification;

@@ -4,18 +4,22 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.feedback.TrustedReporters;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.rewriting.SrsSettings;
+import io.mailraft.delivery.dkim.SignatureVerifier;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.feedback.log.DeliveryLog;
 import io.mailraft.feedback.notification.DomainRights;
 import io.mailraft.feedback.notification.NotificationSender;
 import io.mailraft.feedback.quota.QuotaMonitor;
 import io.mailraft.feedback.report.ComplaintEndpoint;
+import io.mailraft.feedback.report.ReportMetrics;
 import io.mailraft.feedback.report.ReportProcessor;
 import io.mailraft.feedback.report.ReportRecipients;
 import io.mailraft.feedback.report.ReportRecorder;
 import io.mailraft.feedback.report.ReportSubmission;
+import io.mailraft.feedback.report.ReporterCheck;
 import io.mailraft.feedback.report.SignedReturnPaths;
 import io.mailraft.feedback.unsubscribe.UnsubscribeLinks;
 import io.mailraft.feedback.unsubscribe.UnsubscribeService;
@@ -60,6 +64,8 @@ public final class FeedbackModule implements AutoCloseable {
   private final ZoneChooser sharedZones;
   private final NotificationSender notifications;
   private final ReportRecorder reports;
+  private final ReporterCheck reporters;
+  private final ReportMetrics reportMetrics;
   private final UnsubscribeLinks unsubscribeLinks;
   private final UnsubscribeService unsubscribeService;
 
@@ -131,6 +137,8 @@ public final class FeedbackModule implements AutoCloseable {
             clock,
             context.metrics());
     this.reports = new ReportRecorder(queue, context.replies(), policy.automaticSuppression());
+    this.reporters = new ReporterCheck(SignatureVerifier.of(dns, clock));
+    this.reportMetrics = new ReportMetrics(context.metrics());
     this.unsubscribeLinks =
         new UnsubscribeLinks(
             queue::settings, security.secrets(), policy.automaticSuppression(), clock);
@@ -156,6 +164,8 @@ public final class FeedbackModule implements AutoCloseable {
               forwardedSenders,
               context.queue(),
               reports,
+              reporters,
+              reportMetrics,
               sharedZones,
               isSenderGone);
       ingress.addReportListener(
@@ -192,7 +202,12 @@ public final class FeedbackModule implements AutoCloseable {
         .map(
             domain ->
                 new ReportSettings(
-                    domain, postmaster, List.of(), false, ReportSettings.QUEUED_BYTES_DEFAULT));
+                    domain,
+                    postmaster,
+                    List.of(),
+                    false,
+                    ReportSettings.QUEUED_BYTES_DEFAULT,
+                    TrustedReporters.NONE));
   }
 
   /** Registers the HTTP calls for complaints and for the webhooks of accounts with a server. */

@@ -10,7 +10,9 @@ import io.mailraft.mail.header.HeaderFields;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
@@ -30,6 +32,9 @@ final class DkimSample {
   static final int RECORD_CHARS_MAX = 2_000;
 
   private static final String BODY = "This  message is never sent. \r\n\r\n";
+
+  /** The sample is signed at a fixed time, and must not expire. */
+  private static final Duration VALIDITY = ChronoUnit.MILLENNIA.getDuration();
 
   private DkimSample() {}
 
@@ -71,7 +76,8 @@ final class DkimSample {
             HeaderFields.parse(header),
             Base64.getEncoder().encodeToString(hash.finish()),
             List.of(key),
-            Instant.EPOCH);
+            Instant.EPOCH,
+            VALIDITY);
     return Bytes.concat(signature, header, "\r\n".getBytes(US_ASCII), body);
   }
 }

@@ -3,6 +3,8 @@ package io.mailraft.admin.document;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.TreeMultimap;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.feedback.SenderRule;
+import io.mailraft.config.feedback.TrustedReporters;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
@@ -253,5 +255,23 @@ final class ChangeSafety {
     int others = names.size() - NAMED_MAX;
     return names.stream().limit(NAMED_MAX).collect(Collectors.joining(", "))
         + (others > 0 ? " and " + others + " more" : "");
+  }
+
+  /** Returns a line for each action that no complaint by mail can start. */
+  static List<String> withoutReporters(ClusterDocumentSettings settings) {
+    if (settings
+        .reports()
+        .filter(reports -> !reports.trusted().equals(TrustedReporters.NONE))
+        .isPresent()) {
+      return List.of();
+    }
+    return settings.senderRules().stream()
+        .filter(rule -> rule.when() == SenderRule.Trigger.COMPLAINTS && rule.isSanction())
+        .map(
+            rule ->
+                "complaints that arrive by mail cannot start the action %s; name your feedback loops in reports.trusted"
+                    .formatted(rule.action().id()))
+        .distinct()
+        .toList();
   }
 }

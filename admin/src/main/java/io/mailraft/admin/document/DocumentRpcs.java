@@ -227,7 +227,8 @@ public final class DocumentRpcs {
                     next.body(),
                     DIFF_CHARS_MAX))
             .putAllReroutes(reroutes)
-            .addAllWarnings(ChangeSafety.unowned(next.settings(), cluster.get()));
+            .addAllWarnings(ChangeSafety.unowned(next.settings(), cluster.get()))
+            .addAllWarnings(ChangeSafety.withoutReporters(next.settings()));
     ClusterDocuments.Change change =
         new ClusterDocuments.Change(
             present.version(), next.body(), request.getAuthor(), request.getComment(), reroutes);

@@ -19,13 +19,15 @@ import java.util.Set;
  *     to a provider, because providers accept only certain envelope senders
  * @param forwardToSender whether reports are forwarded to the original sender
  * @param maxQueuedBytes limit of the open mail of the listener for reports in the cluster
+ * @param trusted reporters whose reports can start a sanction
  */
 public record ReportSettings(
     String domain,
     String postmaster,
     List<String> zones,
     boolean forwardToSender,
-    long maxQueuedBytes) {
+    long maxQueuedBytes,
+    TrustedReporters trusted) {
   /** Default of {@link #maxQueuedBytes}. */
   public static final long QUEUED_BYTES_DEFAULT = 1L << 30;
 
@@ -53,6 +55,7 @@ public record ReportSettings(
     List<String> zones = section.list("zones", List.of(), ZONES_MAX, text -> zone(text, zoneNames));
     boolean forward = section.flag("forwardToSender", true);
     long maxQueued = section.size("maxQueuedBytes", QUEUED_BYTES_DEFAULT, 1L << 20, 1L << 40);
+    TrustedReporters trusted = TrustedReporters.read(section);
     if (root.has("reports") && section.isMappingOrAbsent()) {
       if (!section.has("domain")) {
         section.refuse("domain", "missing; give a domain whose MX record leads to this cluster");
@@ -70,7 +73,8 @@ public record ReportSettings(
     }
     section.end();
     return domain.isPresent() && postmaster.isPresent()
-        ? Optional.of(new ReportSettings(domain.get(), postmaster.get(), zones, forward, maxQueued))
+        ? Optional.of(
+            new ReportSettings(domain.get(), postmaster.get(), zones, forward, maxQueued, trusted))
         : Optional.empty();
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.value.Cidr;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +47,23 @@ class SenderRuleTest {
                 Optional.empty(),
                 Optional.empty(),
                 Set.of("Shop")));
+  }
+
+  @Test
+  void trusted_reporters_are_domains_or_networks() throws Exception {
+    String reports = "reports: { domain: b.example.com, postmaster: a@example.com, trusted: [%s] }";
+    TrustedReporters trusted =
+        ClusterDocumentYaml.parse(
+                reports.formatted("FBL.example.net, 192.0.2.7, '2001:db8::/32'"), "document")
+            .reports()
+            .orElseThrow()
+            .trusted();
+    assertThat(trusted.domains()).containsExactly("fbl.example.net");
+    assertThat(trusted.networks())
+        .containsExactly(Cidr.parse("192.0.2.7/32"), Cidr.parse("2001:db8::/32"));
+    assertThatThrownBy(
+            () -> ClusterDocumentYaml.parse(reports.formatted("a@example.net"), "document"))
+        .hasMessageContaining("neither a domain nor a network");
   }
 
   @ParameterizedTest

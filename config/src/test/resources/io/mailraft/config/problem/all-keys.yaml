@@ -94,7 +94,7 @@ replies:
 notifications: { default: [failure], delayAfter: 4h }
 mailerDaemon: { name: Mail Delivery, address: mailer-daemon@example.com, postmaster: postmaster@example.com }
 suppression: { unknownRecipients: 90d, complaints: 3650d, listComplaintsStopAllMail: true, maxEntriesPerAccount: 5000, maxEntriesForAllMail: 50000 }
-reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [bulk], forwardToSender: false, maxQueuedBytes: 2GiB }
+reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [bulk], forwardToSender: false, maxQueuedBytes: 2GiB, trusted: [fbl.example.net, 192.0.2.0/24] }
 unsubscribe: { url: "https://unsubscribe.example.com" }
 hooks:
   checks:

@@ -5,6 +5,7 @@ import io.mailraft.delivery.ContentConverter;
 import io.mailraft.delivery.ContentWork;
 import io.mailraft.delivery.MessageContentReader;
 import io.mailraft.delivery.MessageContentReader.OpenContent;
+import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.delivery.dkim.DkimSigner;
 import io.mailraft.delivery.dkim.SigningKey;
 import io.mailraft.mail.dkim.BodyScanner;
@@ -21,8 +22,10 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.stream.Collectors;
 
 /**
@@ -37,6 +40,8 @@ import java.util.stream.Collectors;
  * <p>The calling thread reads the content, and {@link ContentWork} computes (I13). Thread-safe.
  */
 public final class SigningContentConverter implements ContentConverter {
+  private static final String FEEDBACK_ID = "Feedback-ID";
+
   private final SigningKeySelector selector;
   private final ContentWork work;
   private final InstantSource clock;
@@ -137,7 +142,9 @@ public final class SigningContentConverter implements ContentConverter {
       LargeHeaderPermit permit)
       throws IOException {
     String id = claim.messageId();
-    HeaderFields original = HeaderFields.parse(withAdded(claim, stored.header()));
+    SigningKeySelector.Selection selection = selector.select(claim);
+    HeaderFields original =
+        withOwnFields(with(claim.message().addedHeader(), stored.header()), selection.feedbackId());
     boolean isForeign = original.has("dkim-signature");
     boolean converts = (body.eightBit() && !eightBitMime) || (body.longLines() && !isForeign);
     if (!isForeign) {
@@ -145,7 +152,7 @@ public final class SigningContentConverter implements ContentConverter {
     }
     if (!converts) {
       Form form = new Form(id, original, body.hash(), Optional.empty());
-      return new Plan(form, stored, selector.select(claim));
+      return new Plan(form, stored, selection);
     }
     converted.increment();
     BodyLimits limits = new BodyLimits(eightBitMime, isForeign);
@@ -155,11 +162,32 @@ public final class SigningContentConverter implements ContentConverter {
             stored, SevenBitConverter.begin(original, limits, header), work, claim, permit);
     Form form =
         new Form(id, HeaderFields.parse(header.toByteArray()), body.hash(), Optional.of(limits));
-    return new Plan(form, convertedBody, selector.select(claim));
+    return new Plan(form, convertedBody, selection);
   }
 
-  private static byte[] withAdded(Claim claim, byte[] header) {
-    byte[] added = claim.message().addedHeader().getBytes(StandardCharsets.UTF_8);
+  /**
+   * Removes the copies of the fields by which receivers assign complaints, and adds Feedback-ID.
+   */
+  private static HeaderFields withOwnFields(byte[] section, String feedbackId) {
+    HeaderFields header = HeaderFields.parse(section);
+    SequencedMap<String, String> removed = new LinkedHashMap<>();
+    removed.put(ReturnPaths.IDENTIFIER_FIELD, "");
+    String added = "";
+    if (!feedbackId.isEmpty()) {
+      removed.put(FEEDBACK_ID, "");
+      added = FEEDBACK_ID + ": " + feedbackId + "\r\n";
+    }
+    if (removed.keySet().stream().noneMatch(header::has)) {
+      return HeaderFields.parse(with(added, section));
+    }
+    ByteArrayOutputStream edited = new ByteArrayOutputStream(section.length + added.length());
+    edited.writeBytes(added.getBytes(StandardCharsets.UTF_8));
+    HeaderEditor.write(header, removed, edited);
+    return HeaderFields.parse(edited.toByteArray());
+  }
+
+  private static byte[] with(String fields, byte[] header) {
+    byte[] added = fields.getBytes(StandardCharsets.UTF_8);
     if (added.length == 0) {
       return header;
     }
@@ -184,7 +212,7 @@ public final class SigningContentConverter implements ContentConverter {
         keys.isEmpty() && form.conversion().isEmpty()
             ? new byte[0]
             : signatures.get(
-                form.cacheKey() + claim.message().addedHeader(),
+                form.cacheKey() + claim.message().addedHeader() + selection.feedbackId(),
                 keys,
                 () -> signatureFields(form, keys, contents, claim, permit, signer));
     (keys.isEmpty() ? unsigned : signed).increment();
@@ -216,7 +244,7 @@ public final class SigningContentConverter implements ContentConverter {
 
   private byte[] signatureFields(Form form, String hash, List<SigningKey> keys) throws IOException {
     try {
-      return DkimSigner.sign(form.header(), hash, keys, clock.instant());
+      return DkimSigner.sign(form.header(), hash, keys, clock.instant(), DkimSigner.VALIDITY);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot sign with " + keys, e);
     }

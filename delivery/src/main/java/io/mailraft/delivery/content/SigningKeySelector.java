@@ -16,10 +16,17 @@ public interface SigningKeySelector {
    *
    * @param keys keys, each for one signature
    * @param reason why there are no keys; empty if there are some
+   * @param feedbackId value of the field Feedback-ID, which replaces that of the client; empty if
+   *     the provider does not sign
    */
-  record Selection(List<SigningKey> keys, String reason) {
+  record Selection(List<SigningKey> keys, String reason, String feedbackId) {
     public Selection {
       keys = List.copyOf(keys);
+    }
+
+    /** Creates a selection without a key of the provider. */
+    public Selection(List<SigningKey> keys, String reason) {
+      this(keys, reason, "");
     }
   }
 

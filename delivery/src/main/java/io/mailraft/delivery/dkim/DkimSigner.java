@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.Signature;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -57,6 +58,12 @@ public final class DkimSigner {
           "cfbl-address",
           "cfbl-feedback-id");
 
+  /**
+   * Time after which a signature expires, which limits its replay. Each attempt is signed anew, so
+   * the time only has to cover the queues of later hosts, usually five days.
+   */
+  public static final Duration VALIDITY = Duration.ofDays(7);
+
   /** Line length at which the field is folded (RFC 5322 2.1.1). */
   private static final int LINE_CHARS = 76;
 
@@ -70,11 +77,12 @@ public final class DkimSigner {
    * @param header header section as it is sent
    * @param bodyHash {@link BodyHash} of the body as it is sent, in base64
    * @param keys keys, each for one signature
+   * @param validity time from now until the signatures expire (RFC 6376 3.5, tag x)
    * @return one DKIM-Signature field for each key, to be sent immediately above the header section
    * @throws GeneralSecurityException if a key cannot sign
    */
   public static byte[] sign(
-      HeaderFields header, String bodyHash, List<SigningKey> keys, Instant now)
+      HeaderFields header, String bodyHash, List<SigningKey> keys, Instant now, Duration validity)
       throws GeneralSecurityException {
     Map<String, List<HeaderFields.Field>> byName = new HashMap<>();
     for (HeaderFields.Field field : header) {
@@ -89,10 +97,14 @@ public final class DkimSigner {
     for (String name : SIGNED) {
       cover(header, name, byName.getOrDefault(name, List.of()), names, signed);
     }
+    // Receivers would count a copy with another Feedback-ID for another customer.
+    if (byName.containsKey("feedback-id")) {
+      names.add("feedback-id");
+    }
     byte[] fields = signed.toByteArray();
     ByteArrayOutputStream result = new ByteArrayOutputStream(640 * keys.size());
     for (SigningKey key : keys) {
-      result.writeBytes(field(key, names, bodyHash, fields, now).getBytes(US_ASCII));
+      result.writeBytes(field(key, names, bodyHash, fields, now, validity).getBytes(US_ASCII));
     }
     return result.toByteArray();
   }
@@ -113,8 +125,7 @@ public final class DkimSigner {
   }
 
   /** Writes a field in relaxed canonical form (RFC 6376 3.4.2), without the CRLF at its end. */
-  private static void canonicalize(
-      String name, byte[] from, int start, int end, ByteArrayOutputStream to) {
+  static void canonicalize(String name, byte[] from, int start, int end, ByteArrayOutputStream to) {
     to.writeBytes(name.getBytes(US_ASCII));
     to.write(':');
     boolean begun = false;
@@ -135,13 +146,19 @@ public final class DkimSigner {
   }
 
   private static String field(
-      SigningKey key, List<String> names, String bodyHash, byte[] fields, Instant now)
+      SigningKey key,
+      List<String> names,
+      String bodyHash,
+      byte[] fields,
+      Instant now,
+      Duration validity)
       throws GeneralSecurityException {
     StringBuilder text = new StringBuilder(640);
     text.append("DKIM-Signature: v=1; a=").append(key.algorithm().tag());
     text.append("; c=relaxed/relaxed;").append(FOLD);
     text.append("d=").append(key.domain()).append(";").append(FOLD);
     text.append("s=").append(key.selector()).append("; t=").append(now.getEpochSecond());
+    text.append(";").append(FOLD).append("x=").append(now.plus(validity).getEpochSecond());
     text.append(";").append(FOLD).append("h=");
     int line = "\th=".length();
     for (int i = 0; i < names.size(); i++) {

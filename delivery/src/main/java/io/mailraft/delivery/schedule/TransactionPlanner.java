@@ -78,7 +78,8 @@ final class TransactionPlanner {
       return List.of();
     }
     Claim first = from.next().claim();
-    boolean separate = returnPaths.of(first).isPresent();
+    boolean separate =
+        returnPaths.identifier(first).isPresent() || returnPaths.of(first).isPresent();
     return from.take(
         separate
             ? 1

@@ -2,6 +2,7 @@ package io.mailraft.delivery.smtp;
 
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
+import io.mailraft.delivery.ReturnPaths;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -23,11 +24,6 @@ public final class ReceivedHeader {
       DateTimeFormatter.ofPattern("EEE, d MMM yyyy HH:mm:ss '+0000'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  /** Name of the field with the return path of the delivery. */
-  public static final String RETURN_PATH_FIELD = "X-Mailraft-Return-Path";
-
-  private static final String RETURN_PATH = RETURN_PATH_FIELD + ": ";
-
   private final String helo;
   private final InstantSource clock;
   private volatile Stamp stamp = new Stamp(-1, "");
@@ -40,10 +36,9 @@ public final class ReceivedHeader {
   /**
    * Returns the header's bytes, folded, with CRLF at the end.
    *
-   * @param returnPath return path that identifies the delivery; it becomes a field of its own,
-   *     because many complaints omit the Return-Path field that the receiver has added
+   * @param identifier identifier of the delivery, which becomes a field of its own
    */
-  byte[] of(List<? extends Recipient> recipients, Optional<String> returnPath) {
+  byte[] of(List<? extends Recipient> recipients, Optional<String> identifier) {
     Claim first = recipients.getFirst().claim();
     MessageMetadata message = first.message();
     boolean single = recipients.size() == 1;
@@ -79,7 +74,8 @@ public final class ReceivedHeader {
       text.append('>');
     }
     text.append(";\r\n\t").append(now()).append("\r\n");
-    returnPath.ifPresent(path -> text.append(RETURN_PATH).append(path).append("\r\n"));
+    identifier.ifPresent(
+        id -> text.append(ReturnPaths.IDENTIFIER_FIELD + ": ").append(id).append("\r\n"));
     return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 

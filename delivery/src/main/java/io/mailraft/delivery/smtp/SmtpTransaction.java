@@ -90,7 +90,7 @@ public final class SmtpTransaction<R extends Recipient>
   private final boolean probe;
 
   /** Return path that identifies the only recipient, instead of the sender of the message. */
-  private final Optional<String> returnPath;
+  private final Optional<String> identifier;
 
   private final String sender;
 
@@ -223,7 +223,11 @@ public final class SmtpTransaction<R extends Recipient>
     this.message = recipients.getFirst().claim().message();
     this.reused = reused;
     this.probe = recipients.getFirst().claim().isProbe();
-    this.returnPath =
+    this.identifier =
+        recipients.size() == 1
+            ? context.returnPaths().identifier(recipients.getFirst().claim())
+            : Optional.empty();
+    Optional<String> returnPath =
         recipients.size() == 1
             ? context.returnPaths().of(recipients.getFirst().claim())
             : Optional.empty();
@@ -809,7 +813,7 @@ public final class SmtpTransaction<R extends Recipient>
 
   @Override
   public byte[] header() {
-    return context.received().of(accepted, returnPath);
+    return context.received().of(accepted, identifier);
   }
 
   @Override

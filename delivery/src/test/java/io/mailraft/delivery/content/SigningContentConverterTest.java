@@ -100,7 +100,9 @@ class SigningContentConverterTest {
             0,
             OptionalLong.empty(),
             "",
-            Optional.empty());
+            Optional.empty(),
+            "",
+            false);
     return new Claim(
         id,
         1,

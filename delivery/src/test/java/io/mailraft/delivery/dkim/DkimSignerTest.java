@@ -6,20 +6,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.mail.dkim.BodyHash;
+import io.mailraft.mail.dkim.BodyHashes;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.testkit.DkimVerifier;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import org.apache.james.jdkim.DKIMSigner;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DkimSignerTest {
   private static final Map<String, String> RECORDS = new HashMap<>();
@@ -55,7 +65,8 @@ class DkimSignerTest {
             HeaderFields.parse(header.getBytes(ISO_8859_1)),
             Base64.getEncoder().encodeToString(hash.finish()),
             keys,
-            Instant.now());
+            Instant.now(),
+            DkimSigner.VALIDITY);
     ByteArrayOutputStream message = new ByteArrayOutputStream();
     message.writeBytes(signatures);
     message.writeBytes((header + "\r\n").getBytes(ISO_8859_1));
@@ -151,5 +162,56 @@ class DkimSignerTest {
     String many = "To: a@example.net\r\n".repeat(200);
     assertThat(new String(sign("From: ada@example.com\r\n" + many, "x\r\n"), ISO_8859_1).lines())
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(79));
+  }
+
+  private static boolean isSignedBy(String domain, String message, Duration later)
+      throws IOException {
+    byte[] bytes = message.getBytes(ISO_8859_1);
+    BodyHashes body = new BodyHashes();
+    for (int i = 0; i < bytes.length; i += 3) {
+      body.update(ByteBuffer.wrap(bytes, i, Math.min(3, bytes.length - i)));
+    }
+    return new SignatureVerifier(
+            name -> RECORDS.containsKey(name) ? List.of(RECORDS.get(name)) : List.of(),
+            InstantSource.offset(InstantSource.system(), later))
+        .isSignedBy(Set.of(domain), HeaderFields.parse(bytes), body);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"simple/simple", "simple/relaxed", "relaxed/simple", "relaxed/relaxed"})
+  void the_verifier_accepts_the_signatures_of_another_program_until_the_message_changes(
+      String forms) throws Exception {
+    Random random = new Random(5);
+    DKIMSigner signer =
+        new DKIMSigner(
+            "v=1; a=rsa-sha256; c=%s; d=provider.example; s=p1; h=From:Subject:To; bh=; b=;"
+                .formatted(forms),
+            keys.getLast().key());
+    for (int i = 0; i < 20; i++) {
+      String message =
+          "From: ada@example.com\r\nSUBJECT:  a\r\n\tb \r\n\r\ntext  \r\n"
+              + body(random).replace('\u00e9', 'e');
+      String signed =
+          signer.sign(new ByteArrayInputStream(message.getBytes(ISO_8859_1))) + "\r\n" + message;
+      assertThat(isSignedBy("provider.example", signed, Duration.ZERO)).as(signed).isTrue();
+      assertThat(isSignedBy("example.com", signed, Duration.ZERO)).isFalse();
+      for (String changed :
+          List.of(
+              signed + "more\r\n",
+              signed.replace("ada@", "eve@"),
+              "To: a@example.net\r\n" + signed)) {
+        assertThat(isSignedBy("provider.example", changed, Duration.ZERO)).as(changed).isFalse();
+      }
+    }
+  }
+
+  @Test
+  void signatures_expire_after_a_week() throws Exception {
+    // Only the signature with Ed25519 keeps its key.
+    String signed =
+        new String(sign("From: ada@example.com\r\n", "text\r\n"), ISO_8859_1)
+            .replace("s=rsa1", "s=gone");
+    assertThat(isSignedBy("example.com", signed, Duration.ofDays(6))).isTrue();
+    assertThat(isSignedBy("example.com", signed, Duration.ofDays(8))).isFalse();
   }
 }

@@ -35,14 +35,36 @@ final class ReturnPathsTest {
         .extracting(SmtpSink.Received::mailFrom)
         .contains("b-1@bounces.example", "b-2@bounces.example")
         .hasSize(3);
+  }
+
+  @Test
+  void recipients_with_an_identifier_have_their_own_transaction_and_the_same_sender()
+      throws Exception {
+    List<SmtpSink.Received> messages = new CopyOnWriteArrayList<>();
+    ReturnPaths paths =
+        new ReturnPaths() {
+          @Override
+          public Optional<String> of(Claim claim) {
+            return Optional.empty();
+          }
+
+          @Override
+          public Optional<String> identifier(Claim claim) {
+            return Optional.of("id-" + claim.recipient().charAt(0));
+          }
+        };
+    try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(messages::add));
+        Rig rig = Rig.to(sink.port()).returnPaths(paths).start()) {
+      rig.deliver(rig.message("x@a.example", "y@a.example"));
+    }
     assertThat(messages)
+        .hasSize(2)
         .allSatisfy(
             message ->
                 assertThat(new String(message.content(), StandardCharsets.UTF_8))
-                    .matches(
-                        content ->
-                            content.contains("X-Mailraft-Return-Path: " + message.mailFrom())
-                                == message.mailFrom().endsWith("@bounces.example")));
+                    .containsOnlyOnce(
+                        "X-Mailraft-Delivery: id-" + message.recipients().getFirst().charAt(0)));
+    assertThat(messages.getFirst().mailFrom()).isEqualTo(messages.getLast().mailFrom());
   }
 
   @Test
@@ -79,6 +101,6 @@ final class ReturnPathsTest {
     assertThat(messages).hasSize(1);
     assertThat(messages.getFirst().mailFrom()).isEqualTo("SRS0=x@srs.example");
     assertThat(new String(messages.getFirst().content(), StandardCharsets.UTF_8))
-        .doesNotContain("X-Mailraft-Return-Path");
+        .doesNotContain("X-Mailraft-Delivery");
   }
 }

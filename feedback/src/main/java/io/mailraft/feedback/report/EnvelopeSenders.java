@@ -33,6 +33,11 @@ public final class EnvelopeSenders implements ReturnPaths {
   }
 
   @Override
+  public Optional<String> identifier(Claim claim) {
+    return signed.identifier(claim);
+  }
+
+  @Override
   public Optional<String> replacement(Claim claim) {
     if (claim.message().sender().isEmpty()) {
       return document

@@ -1,8 +1,11 @@
 package io.mailraft.feedback.report;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.SubjectText;
 import io.mailraft.mail.mime.MimePart;
@@ -35,7 +38,11 @@ final class ReportParser {
   private static final String FEEDBACK_TYPE = "message/feedback-report";
   private static final Set<String> REPORT_TYPES =
       Set.of("message/delivery-status", "message/global-delivery-status", FEEDBACK_TYPE);
-  private static final Set<String> MESSAGE_TYPES = Set.of("message/rfc822", "text/rfc822-headers");
+  private static final Set<String> MESSAGE_TYPES =
+      Set.of("message/rfc822", "text/rfc822-headers", "message/global", "message/global-headers");
+
+  /** Beginning of an attached message that is searched for the identifier of its delivery. */
+  private static final int ATTACHED_BYTES_MAX = 64 << 10;
 
   private ReportParser() {}
 
@@ -71,6 +78,36 @@ final class ReportParser {
             _ ->
                 new ParsedReport(
                     ReportKind.COMPLAINT_REPORT, "", "attached to a " + describe(message)));
+  }
+
+  /**
+   * Returns the identifier of the delivery that a report is about, without checking it. A sender
+   * can write the identifiers of other deliveries into its message. So only the field that this
+   * cluster has added counts, or else the envelope sender in a feedback report (RFC 5965 3.2).
+   */
+  static Optional<String> identifier(byte[] message) {
+    List<MimePart> parts = MimePart.of(message, 0, message.length).leaves().toList();
+    return firstPart(parts, MESSAGE_TYPES)
+        .flatMap(part -> fields(part).value(ReturnPaths.IDENTIFIER_FIELD))
+        .or(
+            () ->
+                firstPart(parts, Set.of(FEEDBACK_TYPE))
+                    .flatMap(part -> fields(part).value("Original-Mail-From"))
+                    .map(ReportParser::localPart));
+  }
+
+  private static Optional<MimePart> firstPart(List<MimePart> parts, Set<String> types) {
+    return parts.stream().filter(part -> types.contains(part.type().mediaType())).findFirst();
+  }
+
+  /** Returns the fields with which the decoded body of a part begins. */
+  private static HeaderFields fields(MimePart part) {
+    return HeaderFields.parse(part.text(ATTACHED_BYTES_MAX).stripLeading().getBytes(UTF_8));
+  }
+
+  private static String localPart(String path) {
+    int at = path.lastIndexOf('@');
+    return CharMatcher.anyOf("<> ").trimFrom(at < 0 ? path : path.substring(0, at));
   }
 
   /** Returns the beginning of the text of a part, without markup. */

@@ -1,7 +1,5 @@
 package io.mailraft.feedback.report;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReportKind;
 import io.mailraft.config.feedback.ReportSettings;
@@ -10,6 +8,7 @@ import io.mailraft.feedback.report.ReportForwarder.Mail;
 import io.mailraft.feedback.report.ReportForwarder.Relation;
 import io.mailraft.feedback.report.ReportForwarder.Target;
 import io.mailraft.ingress.submission.ZoneChooser;
+import io.mailraft.mail.dkim.BodyHashes;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.QueueFeedback;
 import io.mailraft.queue.model.ListedDelivery;
@@ -53,6 +52,8 @@ public final class ReportProcessor {
   private final QueueFeedback queue;
   private final ReportRecorder recorder;
   private final ReportForwarder forwarder;
+  private final ReporterCheck reporters;
+  private final ReportMetrics metrics;
   private final Predicate<Envelope> isSenderGone;
   private final SrsSenders forwarded;
 
@@ -74,6 +75,8 @@ public final class ReportProcessor {
       SrsSenders forwarded,
       QueueFeedback queue,
       ReportRecorder recorder,
+      ReporterCheck reporters,
+      ReportMetrics metrics,
       ZoneChooser router,
       Predicate<Envelope> isSenderGone) {
     this.isSenderGone = isSenderGone;
@@ -83,6 +86,8 @@ public final class ReportProcessor {
     this.queue = queue;
     this.recorder = recorder;
     this.forwarder = new ReportForwarder(settings, queue, router);
+    this.reporters = reporters;
+    this.metrics = metrics;
   }
 
   /** Delivery that a report is about, with its message. */
@@ -93,10 +98,12 @@ public final class ReportProcessor {
    *
    * @param recipient valid return path, sender of forwarded mail, or an address of the postmaster
    * @param beginning beginning of the content
+   * @param body hashes of the whole content
    * @return id of the forwarded mail; or of the original message, if the mail is not forwarded
    * @throws QueueException if the mail must be sent again
    */
-  MessageId process(String recipient, byte[] beginning, Mail mail) throws QueueException {
+  MessageId process(String recipient, byte[] beginning, BodyHashes body, Mail mail)
+      throws QueueException {
     Envelope envelope = mail.envelope();
     if (forwarded.reverse(recipient) instanceof SrsSenders.Recipient.Original original) {
       requireDiskSpace();
@@ -116,28 +123,31 @@ public final class ReportProcessor {
             .get()
             .orElseThrow(() -> new QueueException(Reason.BUSY, "reports are not configured now"));
     String local = ReportRecipients.localPart(recipient);
-    Optional<ReturnPath> path =
-        returnPaths.find(
-            ReportRecipients.isPostmaster(local)
-                ? AsciiCase.lower(new String(beginning, ISO_8859_1))
-                : local);
     Optional<ParsedReport> report =
         ComputePool.SHARED.run("report", () -> ReportParser.parse(beginning));
     Optional<ParsedReport> complaint =
         report.isEmpty() && local.equals(ReportRecipients.ABUSE)
             ? ComputePool.SHARED.run("report", () -> ReportParser.attachedMessage(beginning))
             : Optional.empty();
-    // A person who writes to the postmaster may quote a return path.
-    Optional<Subject> subject =
-        report.or(() -> complaint).isEmpty() && ReportRecipients.isPostmaster(local)
-            ? Optional.empty()
-            : path.flatMap(this::subject);
+    Optional<ReportKind> kind = report.or(() -> complaint).map(ParsedReport::kind);
+    // A person who writes to the postmaster may quote a message, so only reports are searched.
+    Optional<ReturnPath> named =
+        kind.flatMap(
+                _ -> ComputePool.SHARED.run("report", () -> ReportParser.identifier(beginning)))
+            .flatMap(returnPaths::verify);
+    // Some complaints go to the envelope sender, which a client can choose in some zones.
+    Optional<ReturnPath> path =
+        kind.equals(Optional.of(ReportKind.COMPLAINT_REPORT))
+            ? named.or(() -> returnPaths.verify(local))
+            : returnPaths.verify(local).or(() -> named);
+    Optional<Subject> subject = path.flatMap(this::subject);
     if (subject.isEmpty()) {
       requireDiskSpace();
       if (!postmasterLimiter.admit(InetAddress.ofLiteral(envelope.getOrigin()))) {
         throw new QueueException(
             Reason.BUSY, "too much mail without a known delivery from " + envelope.getOrigin());
       }
+      kind.ifPresent(found -> metrics.count(found, ReportMetrics.Result.UNASSIGNED));
       LOG.info(
           "report without a known delivery forwarded to postmaster recipient={} message={}",
           recipient,
@@ -158,7 +168,15 @@ public final class ReportProcessor {
                         ReportKind.OTHER_REPORT,
                         "",
                         ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
-    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read, false);
+    // A signed report that does not name the delivery could be sent again to any return path.
+    boolean trusted =
+        read.kind() != ReportKind.OTHER_REPORT
+            && (ReporterCheck.isTrustedClient(current.trusted(), envelope)
+                || (named.equals(path)
+                    && reporters.hasTrustedSignature(current.trusted(), beginning, body)));
+    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read, trusted);
+    metrics.count(
+        read.kind(), trusted ? ReportMetrics.Result.TRUSTED : ReportMetrics.Result.UNTRUSTED);
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
     if (next.isEmpty()) {
       return subject.get().message().id();

@@ -2,6 +2,7 @@ package io.mailraft.feedback.report;
 
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.mail.dkim.BodyHashes;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
@@ -42,6 +43,7 @@ public final class ReportSubmission implements MessageSubmission {
     private byte[] beginning = new byte[0];
     private int length;
     private long totalBytes;
+    private final BodyHashes body = new BodyHashes();
 
     ReportUpload(Upload upload) {
       super(upload);
@@ -59,6 +61,7 @@ public final class ReportSubmission implements MessageSubmission {
       bytes.duplicate().get(beginning, length, kept);
       length += kept;
       totalBytes += bytes.remaining();
+      body.update(bytes.duplicate());
       upload.write(bytes);
     }
 
@@ -70,6 +73,7 @@ public final class ReportSubmission implements MessageSubmission {
       return processor.process(
           recipients.getFirst().getAddress(),
           Arrays.copyOf(beginning, length),
+          body,
           new ReportForwarder.Mail(envelope, upload, totalBytes));
     }
   }

@@ -12,7 +12,6 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /**
  * Local part of a return path that identifies a delivery: {@code bounce-ID-SEQ-DAY-MAC}. It has at
@@ -25,7 +24,7 @@ record ReturnPath(MessageId message, int seq, int lastDay) {
   private static final int MAC_BYTES = 10;
   private static final int HEX = 16;
 
-  /** A signed local part, anywhere in a text in lower case. */
+  /** A signed local part in lower case. */
   static final Pattern PATTERN =
       Pattern.compile("bounce-([0-9a-f]{18})-([0-9a-f]{1,7})-([0-9a-f]{1,6})-([0-9a-f]{20})");
 
@@ -40,18 +39,6 @@ record ReturnPath(MessageId message, int seq, int lastDay) {
   static Optional<ReturnPath> verify(String localPart, byte[] key) {
     Matcher parts = PATTERN.matcher(AsciiCase.lower(localPart));
     return parts.matches() ? verify(parts, key) : Optional.empty();
-  }
-
-  /** Returns the first genuine return path in a text in lower case that the filter accepts. */
-  static Optional<ReturnPath> find(String text, byte[] key, Predicate<ReturnPath> filter) {
-    Matcher parts = PATTERN.matcher(text);
-    while (parts.find()) {
-      Optional<ReturnPath> path = verify(parts, key).filter(filter);
-      if (path.isPresent()) {
-        return path;
-      }
-    }
-    return Optional.empty();
   }
 
   /** Returns the return path that a match of {@link #PATTERN} contains; empty if it is forged. */

@@ -72,16 +72,25 @@ public final class SignedReturnPaths implements ReturnPaths {
   @Override
   public Optional<String> of(Claim claim) {
     Optional<ReportSettings> current = document.get().flatMap(now -> settings(now, claim.zone()));
-    Optional<byte[]> signing = key.get();
-    if (current.isEmpty()
-        || signing.isEmpty()
-        || claim.isProbe()
-        || claim.message().sender().isEmpty()) {
+    if (current.isEmpty() || claim.message().sender().isEmpty()) {
       return Optional.empty();
     }
     Optional<String> own = ownDomain(claim);
     // A return path of the operator could let a foreign From address pass DMARC.
     if (own.isEmpty() && claim.message().signing().foreignFrom()) {
+      return Optional.empty();
+    }
+    return identifier(claim).map(local -> local + '@' + own.orElse(current.get().domain()));
+  }
+
+  /** The identifier is the local part of the return path, also for mail that has none. */
+  @Override
+  public Optional<String> identifier(Claim claim) {
+    Optional<byte[]> signing = key.get();
+    if (signing.isEmpty()
+        || document.get().flatMap(ClusterDocumentSettings::reports).isEmpty()
+        || claim.isProbe()
+        || claim.message().isReport()) {
       return Optional.empty();
     }
     // All attempts have the same return path, because greylisting hosts compare it.
@@ -92,7 +101,7 @@ public final class SignedReturnPaths implements ReturnPaths {
             MessageId.parse(claim.messageId()),
             claim.seq(),
             (int) (bornMillis / DAY_MILLIS) + VALID_DAYS);
-    return Optional.of(path.sign(signing.get()) + '@' + own.orElse(current.get().domain()));
+    return Optional.of(path.sign(signing.get()));
   }
 
   /**
@@ -147,14 +156,10 @@ public final class SignedReturnPaths implements ReturnPaths {
     return clock.millis() / DAY_MILLIS > path.lastDay();
   }
 
-  /**
-   * Returns the first valid return path in a text. Complaints contain the header section of the
-   * original message, and with it the return path.
-   *
-   * @param text in lower case
-   */
-  Optional<ReturnPath> find(String text) {
+  /** Returns the content of an identifier or local part; empty if it is forged or has expired. */
+  Optional<ReturnPath> verify(String identifier) {
     return key.get()
-        .flatMap(verifying -> ReturnPath.find(text, verifying, found -> !isExpired(found)));
+        .flatMap(verifying -> ReturnPath.verify(identifier, verifying))
+        .filter(path -> !isExpired(path));
   }
 }

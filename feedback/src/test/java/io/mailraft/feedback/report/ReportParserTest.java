@@ -191,4 +191,32 @@ final class ReportParserTest {
                 "Content-Type: multipart/report; boundary==_a\n\n--=_a\nContent-Type: message/feedback-report\n\n"))
         .isPresent();
   }
+
+  private static Optional<String> identifier(String text) {
+    return ReportParser.identifier(text.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void the_identifier_is_read_only_from_places_that_the_sender_cannot_write() {
+    String feedback =
+        "Subject: borrowed\nX-Mailraft-Delivery: borrowed\n"
+            + report(
+                "message/feedback-report",
+                "Feedback-Type: abuse\nOriginal-Mail-From: <path@example.com>\n");
+    String attached = "--b\nContent-Type: message/rfc822\n\nReturn-Path: <borrowed@example.com>\n";
+    assertThat(
+            identifier(
+                feedback + attached + "X-Mailraft-Delivery: own\nX-Mailraft-Delivery: borrowed\n"))
+        .contains("own");
+    assertThat(identifier(feedback + attached + "\nX-Mailraft-Delivery: borrowed\n"))
+        .contains("path");
+    assertThat(identifier(report("text/plain", "X-Mailraft-Delivery: borrowed") + attached))
+        .isEmpty();
+    assertThat(
+            identifier(
+                report(
+                    "text/rfc822-headers\nContent-Transfer-Encoding: base64",
+                    "WC1NYWlscmFmdC1EZWxpdmVyeTogb3duDQo=")))
+        .contains("own");
+  }
 }

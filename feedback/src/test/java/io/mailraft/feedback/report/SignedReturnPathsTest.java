@@ -89,11 +89,12 @@ final class SignedReturnPathsTest {
       assertThat(paths.of(claim("relay", "shop@example.com", Duration.ZERO))).isEmpty();
 
       String local = first.substring(0, first.indexOf('@'));
+      assertThat(paths.identifier(claim("relay", "", Duration.ofDays(2)))).contains(local);
       now.set(NOON.plus(Duration.ofDays(60)));
       assertThat(paths.check(local)).isEqualTo(Validity.VALID);
       now.set(NOON.plus(Duration.ofDays(61)));
       assertThat(paths.check(local)).isEqualTo(Validity.EXPIRED);
-      assertThat(paths.find("return-path: <" + first + ">")).isEmpty();
+      assertThat(paths.verify(local)).isEmpty();
       assertThat(paths.check(local.replace("-7-", "-8-"))).isEqualTo(Validity.FORGED);
     } finally {
       queue.close();

@@ -17,7 +17,7 @@ public final class InvalidContentException extends Exception {
     TOO_MANY_FIELDS("the header section has more than " + MimeLimits.FIELDS_MAX + " fields"),
     /** A field that must be parsed is too long. */
     FIELD_TOO_LONG(
-        "From, Content-Type or Content-Transfer-Encoding is longer than "
+        "From, Sender, Content-Type or Content-Transfer-Encoding is longer than "
             + MimeLimits.PARSED_FIELD_BYTES_MAX
             + " bytes"),
     /** The message has more Received fields than allowed, which indicates a mail loop. */

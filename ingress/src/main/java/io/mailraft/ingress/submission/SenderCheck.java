@@ -52,6 +52,13 @@ public final class SenderCheck {
           checkDomain(rights, domain, "From field");
         }
       }
+      // Mail programs show this field, and signatures cover it. Cron writes a name without a
+      // domain.
+      for (String domain : domains(headers, "sender")) {
+        if (!domain.isEmpty() && (list.isEmpty() || DomainName.isWithin(domain, list.get()))) {
+          checkDomain(rights, domain, "Sender field");
+        }
+      }
     }
   }
 
@@ -68,8 +75,12 @@ public final class SenderCheck {
 
   /** Returns the domains of all addresses in From. An empty text stands for invalid ones. */
   static Set<String> fromDomains(ParsedHeaders headers) {
+    return domains(headers, "from");
+  }
+
+  private static Set<String> domains(ParsedHeaders headers, String name) {
     Set<String> domains = new LinkedHashSet<>();
-    headers.values("from").forEach(field -> domains.addAll(FromDomain.all(field)));
+    headers.values(name).forEach(field -> domains.addAll(FromDomain.all(field)));
     return domains;
   }
 

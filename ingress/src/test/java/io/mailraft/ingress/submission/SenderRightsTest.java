@@ -154,6 +154,18 @@ class SenderRightsTest {
     assertThat(refusal(rights, "a@bank.example", "a@bank.example")).isEqualTo(refusal);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "Bank <a@bank.example>, The domain bank.example is reserved for its owners (Sender field)",
+    "a@other.example, ''",
+    "root, ''"
+  })
+  void i12_the_sender_field_cannot_name_a_reserved_domain(String field, String refusal) {
+    assertThat(
+            refusal(Client.PLAIN.rights(), "a@free.example", "a@free.example\r\nSender: " + field))
+        .isEqualTo(refusal);
+  }
+
   @Test
   void i12_no_domain_is_free_before_the_accounts_are_read() {
     SenderRights starting =

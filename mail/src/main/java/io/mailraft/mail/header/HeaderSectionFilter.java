@@ -52,7 +52,7 @@ public final class HeaderSectionFilter {
 
   /** Fields that decide who may send a message, and how it is converted. No part may be ignored. */
   private static final List<String> PARSED_FIELDS =
-      List.of("from", "content-type", "content-transfer-encoding");
+      List.of("from", "sender", "content-type", "content-transfer-encoding");
 
   /** Heap for the objects of a kept value, in addition to its characters. */
   private static final int VALUE_HEAP_BYTES = 64;

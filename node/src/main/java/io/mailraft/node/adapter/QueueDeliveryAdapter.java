@@ -151,7 +151,9 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
         System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(delivery.ageMillis()),
         isCopy ? OptionalLong.empty() : deadlineNanos(delivery),
         "",
-        isCopy ? Optional.empty() : list(envelope));
+        isCopy ? Optional.empty() : list(envelope),
+        envelope.getTagsList().stream().findFirst().orElse(""),
+        MessageOwner.isReport(envelope));
   }
 
   private static Optional<MailingList> list(Envelope envelope) {

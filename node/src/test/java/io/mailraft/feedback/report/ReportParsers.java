@@ -1,6 +1,15 @@
 package io.mailraft.feedback.report;
 
+import io.mailraft.delivery.dkim.SignatureVerifier;
+import io.mailraft.mail.dkim.BodyHashes;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.model.MessageId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
 
 /** Calls the parsers of this package for the list in {@code ForeignParsers}. */
 public final class ReportParsers {
@@ -12,6 +21,7 @@ public final class ReportParsers {
   public static Object report(byte[] message) {
     ReportParser.describe(message);
     ReportParser.attachedMessage(message);
+    ReportParser.identifier(message);
     return ReportParser.parse(message);
   }
 
@@ -19,9 +29,12 @@ public final class ReportParsers {
     return ReturnPath.verify(localPart, KEY);
   }
 
-  /** Searches a text for a valid return path, as for a complaint. */
-  public static boolean returnPathInText(String text) {
-    return ReturnPath.find(text, KEY, _ -> true).isPresent();
+  /** Verifies the signatures of a message, each of which gets the same key. */
+  public static boolean signatures(byte[] message) throws IOException {
+    BodyHashes body = new BodyHashes();
+    body.update(ByteBuffer.wrap(message));
+    return new SignatureVerifier(_ -> List.of("p=AAAA"), InstantSource.fixed(Instant.EPOCH))
+        .isSignedBy(Set.of("example.com"), HeaderFields.parse(message), body);
   }
 
   public static String signedReturnPath() {

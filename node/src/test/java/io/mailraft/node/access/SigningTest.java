@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.mailraft.api.admin.Role;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.node.rig.DkimSignatures;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.SmtpSender;
@@ -141,6 +142,19 @@ class SigningTest {
     String address = node.inbox().awaitWith(id(send("", STRANGER, "From: " + STRANGER))).mailFrom();
     assertThat(address).startsWith("SRS0=");
     return address;
+  }
+
+  @Test
+  void the_provider_replaces_the_feedback_id_by_tag_and_account() throws Exception {
+    String account = node.setAccount(account("tagged")).getId().substring("tagged:".length());
+    Reply reply =
+        send(
+            "tagged",
+            "a@tagged.example",
+            "From: a@tagged.example\r\nFeedback-ID: forged\r\nX-Mailraft-Tag: Spring: 20%");
+    assertThat(
+            HeaderFields.parse(node.inbox().awaitWith(id(reply)).content()).values("Feedback-ID"))
+        .containsExactly("%1$s.spring--20-:%1$s:relayproviderex".formatted(account));
   }
 
   @Test

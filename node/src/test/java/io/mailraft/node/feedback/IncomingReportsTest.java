@@ -10,6 +10,7 @@ import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.FindDeliveriesRequest;
 import io.mailraft.api.admin.FoundDelivery;
@@ -24,19 +25,32 @@ import io.mailraft.api.admin.SelectedDelivery;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.WaitingDelivery;
 import io.mailraft.api.admin.WhyRequest;
+import io.mailraft.delivery.dkim.DkimSigner;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
+import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.delivery.dkim.SigningKey;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
+import io.mailraft.mail.dkim.BodyHashes;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.node.rig.TestNode;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -63,6 +77,8 @@ class IncomingReportsTest {
 
   private Path script;
   private TestNode node;
+  private SigningKey reporter;
+  private ClusterGrpc.ClusterBlockingStub cluster;
 
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
@@ -73,16 +89,36 @@ class IncomingReportsTest {
     node =
         TestNode.in(directory)
             .http("anonymous: [send, read, operate]")
+            .script(
+                point ->
+                    point.stage() == SessionStage.RCPT && point.argument().startsWith("nobody")
+                        ? SinkAction.reply("550 5.1.1 <" + point.argument() + ">: No such user")
+                        : SinkAction.PROCEED)
             .start(
                 """
         reportListener: { $LISTEN }
         zones:
           default: { $SINK }
+          plain: { $SINK, recipientDomains: [plain.example] }
           forwarded: { $SINK, senderDomains: [elsewhere.example] }
-        reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [default] }
+        reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [default], trusted: [fbl.example.net] }
+        senders:
+          automation:
+            - { when: complaints, above: 10%, minimum: 8, do: suspend }
+            - { when: unknown_recipients, above: 10%, minimum: 8, do: suspend }
         rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com } }
         suppression: { unknownRecipients: 90d, complaints: 365d }
         """);
+    cluster = adminStub(ClusterGrpc.ClusterBlockingStub.class);
+    KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
+    reporter =
+        SigningKey.of(
+            "fbl.example.net", "s1", KeyAlgorithm.ED25519, pair.getPrivate().getEncoded());
+    node.dns()
+        .txt(
+            "s1._domainkey.fbl.example.net",
+            PublicKeyRecord.text(KeyAlgorithm.ED25519, pair.getPublic()))
+        .servfail("s2._domainkey.fbl.example.net");
   }
 
   @AfterAll
@@ -488,6 +524,255 @@ class IncomingReportsTest {
     }
     DeliveryStatistics counts = countsAfterNextMessage("reported", key);
     assertThat(List.of(counts.getComplained(), counts.getBounced())).containsExactly(1L, 1L);
+  }
+
+  /** Sends a message from the null sender, and returns its content after the delivery. */
+  private String deliverWithoutSender(String key, String recipient, String fields)
+      throws Exception {
+    String body =
+        "{'from': 'app@example.com', 'to': '%s', 'text': 'x', 'envelope': {'from': '', 'to': ['%1$s']} %s}"
+            .formatted(recipient, fields)
+            .replace('\'', '"');
+    assertThat(node.http().withKey(key).post("/v1/messages", body).body()).containsPattern(ID);
+    return new String(awaitForwarded(recipient).content(), StandardCharsets.UTF_8);
+  }
+
+  /** Returns a complaint that repeats the subject, and has the header with masked addresses. */
+  private static String complaint(String message) {
+    String header = message.substring(0, message.indexOf("\r\n\r\n"));
+    return """
+        From: feedback@fbl.example.net
+        Date: Sat, 31 Jan 2026 10:00:00 +0000
+        Message-ID: <1@fbl.example.net>
+        Subject: FW: %s
+        Content-Type: multipart/report; report-type=feedback-report; boundary=b
+
+        --b
+        Content-Type: message/feedback-report
+
+        Feedback-Type: abuse
+
+        --b
+        Content-Type: text/rfc822-headers
+
+        %s
+
+        --b--
+        """
+        .replace("\n", "\r\n")
+        .formatted(field(header, "Subject"), header.replaceAll("[^\\s<]+@[^\\s>]+", "redacted"));
+  }
+
+  private static String field(String message, String name) {
+    return HeaderFields.parse(message.getBytes(StandardCharsets.UTF_8)).value(name).orElse("");
+  }
+
+  private String signed(String report) throws Exception {
+    byte[] bytes = report.getBytes(StandardCharsets.UTF_8);
+    BodyHashes body = new BodyHashes();
+    body.update(ByteBuffer.wrap(bytes));
+    byte[] signature =
+        DkimSigner.sign(
+            HeaderFields.parse(bytes),
+            body.hash(true),
+            List.of(reporter),
+            Instant.now(),
+            DkimSigner.VALIDITY);
+    return new String(signature, StandardCharsets.UTF_8) + report;
+  }
+
+  /** Sends a report unchanged, and returns the reply. */
+  private String sendReport(String recipient, String report) throws Exception {
+    String client =
+        """
+        import smtplib, sys
+        with smtplib.SMTP("127.0.0.1", int(sys.argv[1])) as smtp:
+            smtp.ehlo("mx.example.net")
+            smtp.mail("")
+            smtp.rcpt(sys.argv[2])
+            print(smtp.data(sys.argv[3].encode())[0], end="")
+        """;
+    return run("python3", "-c", client, String.valueOf(node.reports().port()), recipient, report);
+  }
+
+  private void complain(String report) throws Exception {
+    assertThat(sendReport("abuse@bounces.example.com", report)).isEqualTo("250");
+  }
+
+  private double reports(String result) {
+    Matcher value =
+        Pattern.compile(
+                "mailraft_reports_total\\{kind=\"complaint\",result=\"" + result + "\"\\} (\\S+)")
+            .matcher(get("/metrics"));
+    assertThat(value.find()).isTrue();
+    return Double.parseDouble(value.group(1));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ada@hidden.example", "ada@plain.example"})
+  void a_sender_can_neither_avoid_a_complaint_nor_pass_it_to_another_account(String recipient)
+      throws Exception {
+    String victim = deliver("reader-" + recipient.replace("@", "-") + "@bank.example");
+    String borrowed = returnPath("reader-" + recipient.replace("@", "-") + "@bank.example");
+    String key = addAccount(recipient.replace("ada@", ""));
+    String message =
+        deliverWithoutSender(
+            key,
+            recipient,
+            ", 'subject': '%s', 'headers': {'X-Mailraft-Delivery': '%1$s', 'X-Other': '%1$s'}"
+                .formatted(borrowed.substring(0, borrowed.indexOf('@'))));
+    assertThat(message).containsOnlyOnce("X-Mailraft-Delivery");
+    complain(complaint(message));
+    String id =
+        field(message, "X-Mailraft-Delivery").substring("bounce-".length()).substring(0, 18);
+    assertThat(node.http().withKey(key).get("/v1/messages/" + id + "/events").body())
+        .contains("\"type\":\"complained\"");
+    assertThat(node.timeline(victim)).doesNotContain("complained");
+
+    double unassigned = reports("unassigned");
+    complain(complaint(message.replace("X-Mailraft-Delivery", "X-Removed")));
+    assertThat(reports("unassigned")).isEqualTo(unassigned + 1);
+    assertThat(node.timeline(victim)).doesNotContain("complained");
+  }
+
+  @Test
+  void the_null_sender_does_not_keep_an_unknown_recipient_off_the_list_of_an_account()
+      throws Exception {
+    String key = addAccount("silent");
+    node.http()
+        .withKey(key)
+        .post(
+            "/v1/messages",
+            """
+            {"from": "app@example.com", "to": "nobody@silent.example", "text": "x",
+             "envelope": {"from": "", "to": ["nobody@silent.example"]}}
+            """);
+    Await.until(
+        TIMEOUT,
+        "the entry",
+        () ->
+            node.http()
+                .withKey(key)
+                .get("/v1/suppressions")
+                .body()
+                .contains("nobody@silent.example"));
+  }
+
+  /** Returns the automatic actions for an account, each as its name and its reason. */
+  private List<String> actions(String account) {
+    return cluster.status(StatusRequest.getDefaultInstance()).getActionsList().stream()
+        .filter(action -> action.getAccount().equals(account))
+        .map(action -> action.getAction() + " " + action.getReply())
+        .toList();
+  }
+
+  private List<String> deliverAll(String key, String account, String... locals) throws Exception {
+    List<String> messages = new ArrayList<>();
+    for (String local : locals) {
+      messages.add(deliverWithoutSender(key, local + "@" + account + ".example", ""));
+    }
+    return messages;
+  }
+
+  @Test
+  void only_several_mailboxes_and_a_trusted_reporter_suspend_an_account() throws Exception {
+    double trusted = reports("trusted") + 8;
+    // All eight addresses are one mailbox, which is more than the limit, but only one witness.
+    for (String message :
+        deliverAll(
+            addAccount("resets"),
+            "resets",
+            "eve",
+            "Eve+1",
+            "e.ve",
+            "EVE+2",
+            "eve+3",
+            "eve+4",
+            "eve+5",
+            "eve+6")) {
+      complain(signed(complaint(message)));
+    }
+    String spammer = addAccount("spam");
+    String[] locals = {"a", "b", "c", "d", "e", "f", "g", "h"};
+    List<String> messages = deliverAll(spammer, "spam", locals);
+    assertThat(reports("trusted")).isEqualTo(trusted);
+    complain(complaint(messages.get(0)));
+    complain(signed(complaint(messages.get(1))).replace("abuse", "fraud"));
+    assertThat(
+            sendReport(
+                "abuse@bounces.example.com",
+                signed(complaint(messages.get(1))).replace("s=s1", "s=s2")))
+        .isEqualTo("451");
+    String key = addAccount("forged");
+    for (String local : locals) {
+      String path = deliverAs(key, local + "@forged.example");
+      assertThat(report("bounce", path, local + "@forged.example")).startsWith("250 ");
+    }
+    // A genuine report about another message is sent again to a return path.
+    assertThat(
+            sendReport(returnPath("a@forged.example"), signed(complaint("Subject: other\r\n\r\n"))))
+        .isEqualTo("250");
+    assertThat(reports("trusted")).isEqualTo(trusted);
+    Await.until(
+        TIMEOUT,
+        "the alerts",
+        () ->
+            !actions("forged").isEmpty()
+                && !actions("spam").isEmpty()
+                && !actions("resets").isEmpty());
+    for (String account : List.of("resets", "spam", "forged")) {
+      assertThat(actions(account))
+          .allSatisfy(
+              action ->
+                  assertThat(action)
+                      .startsWith("alert ")
+                      .contains("suspend did not start", "reports.trusted"));
+    }
+    assertThat(actions("resets")).singleElement().asString().contains("1 of 8 deliveries");
+
+    // The forged reports do not hide the genuine ones.
+    complain(signed(complaint(messages.get(0))));
+    assertThat(
+            node.http()
+                .withKey(spammer)
+                .post(
+                    "/v1/messages/"
+                        + field(messages.get(1), "X-Mailraft-Delivery").substring(7, 25)
+                        + "/complaint",
+                    "{\"recipient\": \"b@spam.example\"}")
+                .statusCode())
+        .isEqualTo(200);
+    Await.until(
+        TIMEOUT,
+        "the suspension",
+        () ->
+            actions("spam").stream()
+                .anyMatch(
+                    action ->
+                        action.startsWith("suspend ") && action.contains("2 of 8 deliveries")));
+    assertThat(actions("resets")).hasSize(1);
+    assertThat(actions("forged")).allMatch(action -> action.startsWith("alert "));
+    assertThat(
+            adminStub(StatisticsGrpc.StatisticsBlockingStub.class)
+                .getStatistics(GetStatisticsRequest.newBuilder().setAccount("resets").build())
+                .getTotal()
+                .getSum()
+                .getComplained())
+        .isEqualTo(8);
+  }
+
+  @Test
+  void a_client_in_a_trusted_network_needs_no_signature() throws Exception {
+    String document = node.document();
+    String message = deliverAll(addAccount("network"), "network", "ada").getFirst();
+    double before = reports("trusted");
+    node.apply(document.replace("fbl.example.net", "127.0.0.0/8"));
+    try {
+      complain(complaint(message));
+    } finally {
+      node.apply(document);
+    }
+    assertThat(reports("trusted")).isEqualTo(before + 1);
   }
 
   @Test

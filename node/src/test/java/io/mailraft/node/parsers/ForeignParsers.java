@@ -97,6 +97,8 @@ final class ForeignParsers {
   private static final String BACKUP = "mailraft backup " + Baseline.NUMBER + "\n";
   private static final String TEXT_BOUNCE =
       "From: mailer-daemon@example.com\r\nSubject: failure notice\r\n";
+  private static final String SIGNATURE =
+      "DKIM-Signature: v=1; a=rsa-sha256; d=example.com; s=a; bh=frcCV1k9oG9oKj3dpUqdJg1PxRT2RSN/XKdLCPjaYaY=; b=AAAA; h=from";
   private static final String REPORT = "Content-Type: message/delivery-status\r\n\r\n";
 
   private static final ReplyContext ANSWERED =
@@ -248,10 +250,12 @@ final class ForeignParsers {
             .example(ReportParsers.signedReturnPath())
             .special("-0", "bounce-…")
             .shapes("«bounce-»"),
-        ofText("return-path-in-text", ReportParsers::returnPathInText)
-            .example("Return-Path: <" + ReportParsers.signedReturnPath() + "@example.com>")
-            .special("-0 ", "bounce-…")
-            .shapes("«bounce-»", "«bounce-0123456789abcdef00-1-1-0123456789abcdef0123 »"),
+        ofBytes("dkim-signatures", ReportParsers::signatures)
+            .covers("SignatureVerifier BodyHashes")
+            .upTo(128 << 10)
+            .example(SIGNATURE + "\r\nFrom: a@example.com\r\n\r\n")
+            .special(" \t\r\n:;=", SIGNATURE + "…\r\n\r\n", SIGNATURE + "\r\nFrom: …", "\r\n…")
+            .shapes("«" + SIGNATURE + "\r\n»", SIGNATURE + "\r\n«From: a\r\n»", "\r\n«\r\n»a"),
         ofText("unsubscribe-token", UnsubscribeParsers::token)
             .covers("UnsubscribeToken")
             .example(UnsubscribeParsers.sealedToken())
@@ -603,7 +607,12 @@ final class ForeignParsers {
         ofBytes(
                 "dkim-header",
                 section ->
-                    DkimSigner.sign(HeaderFields.parse(section), "", List.of(), Instant.EPOCH))
+                    DkimSigner.sign(
+                        HeaderFields.parse(section),
+                        "",
+                        List.of(),
+                        Instant.EPOCH,
+                        DkimSigner.VALIDITY))
             .covers("DkimSigner")
             .example("From: a@example.com\r\n")
             .special(" \t\r\n:", "…", "Subject: …\r\n")

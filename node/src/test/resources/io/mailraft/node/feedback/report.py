@@ -43,7 +43,7 @@ def complaint(return_path):
     report.attach(part("message/feedback-report", "Feedback-Type: abuse\nUser-Agent: Provider/1.0\nVersion: 1\n"))
     original = EmailMessage()
     original["Received"] = "from redacted"
-    original["X-Mailraft-Return-Path"] = return_path
+    original["X-Mailraft-Delivery"] = return_path.split("@")[0]
     original["Subject"] = "Order 17"
     original.set_content("redacted")
     report.attach(MIMEMessage(original))
@@ -58,6 +58,7 @@ def forwarded(return_path):
     message.set_content("Please stop this.")
     original = EmailMessage()
     original["Return-Path"] = "<" + return_path + ">"
+    original["X-Mailraft-Delivery"] = return_path.split("@")[0]
     original["Subject"] = "Order 17"
     original.set_content("x")
     message.add_attachment(original)

@@ -10,6 +10,7 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.policy.suppression.SuppressionList.Author;
+import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.flow.AccountIds;
@@ -100,7 +101,11 @@ public final class AutomaticSuppression implements OutcomeSink {
       return;
     }
     Claim claim = bounced.claim();
-    if (claim.isCopy() || !isBadAddress(claim.message().sender(), claim.recipient())) {
+    if (claim.isCopy()
+        || !isBadAddress(
+            claim.message().sender(),
+            !claim.message().isReport() && !claim.flow().sender().owner().isEmpty(),
+            claim.recipient())) {
       return;
     }
     Optional<Suppression> entry =
@@ -244,9 +249,17 @@ public final class AutomaticSuppression implements OutcomeSink {
   }
 
   /** Returns whether an address counts as bad after a host has said that it does not exist. */
-  public static boolean isBadAddress(String sender, String recipient) {
-    // Some hosts refuse bounces to valid addresses, and strangers choose where reports go.
-    return !sender.isEmpty() && !isVariant(recipient);
+  public static boolean isBadAddress(Envelope message, String recipient) {
+    boolean ofAccount = !MessageOwner.isReport(message) && MessageOwner.of(message).isPresent();
+    return isBadAddress(message.getSender(), ofAccount, recipient);
+  }
+
+  /**
+   * Some hosts refuse bounces to valid addresses, and strangers choose where reports go. But an
+   * account must not avoid its entries with the null sender.
+   */
+  private static boolean isBadAddress(String sender, boolean ofAccount, String recipient) {
+    return (ofAccount || !sender.isEmpty()) && !isVariant(recipient);
   }
 
   /**

@@ -29,4 +29,9 @@ public final class MessageOwner {
   public static String userName(Envelope envelope) {
     return AccountIds.userName(envelope.getUser());
   }
+
+  /** Returns whether a message is a notification of this cluster, or a forwarded report. */
+  public static boolean isReport(Envelope envelope) {
+    return envelope.hasNotification() || envelope.getForwardedReport();
+  }
 }

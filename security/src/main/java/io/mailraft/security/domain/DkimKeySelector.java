@@ -164,7 +164,13 @@ public final class DkimKeySelector implements SigningKeySelector {
       selected.addAll(signing(second.get()));
     }
     if (!selected.isEmpty()) {
-      return new Selection(selected, "");
+      return new Selection(
+          selected,
+          "",
+          provider
+              .filter(name -> selected.stream().anyMatch(key -> key.domain().equals(name)))
+              .map(name -> FeedbackId.of(claim.message().tag(), account(claim), name))
+              .orElse(""));
     }
     return new Selection(
         selected, forwarded ? FORWARDED : unsignedReason(permission.domain(), usable));

@@ -185,7 +185,9 @@ class DkimKeysTest {
             0,
             OptionalLong.empty(),
             "",
-            Optional.empty());
+            Optional.empty(),
+            "",
+            false);
     return new Claim(
         "m",
         1,
@@ -336,7 +338,11 @@ class DkimKeysTest {
     ByteArrayOutputStream sent = new ByteArrayOutputStream();
     try (ContentConverter.Converted converted =
         converter.convert(
-            id -> new OneChunk(header + new String(body, StandardCharsets.UTF_8)),
+            id ->
+                new OneChunk(
+                    "feedback-id: a:\r\n forged\r\n"
+                        + header
+                        + new String(body, StandardCharsets.UTF_8)),
             claim("shop.example", List.of(), scanner.finish()),
             true)) {
       assertThat(converted.signature()).isEqualTo("shop.example (s1), relay.example (s1)");
@@ -345,8 +351,9 @@ class DkimKeysTest {
       }
     }
     assertThat(sent.toString(StandardCharsets.UTF_8))
-        .contains("d=shop.example", "d=relay.example")
-        .endsWith(header + "Your order\r\n");
+        .contains("d=shop.example", "d=relay.example", "feedback-id:")
+        .doesNotContain("forged")
+        .endsWith("\r\nFeedback-ID: none:relayexample\r\n" + header + "Your order\r\n");
     assertThat(DkimVerifier.errors(records, List.of(sent.toByteArray()))).isEmpty();
   }
 

@@ -67,7 +67,9 @@ class HandoverTest {
         plain.bornNanos(),
         OptionalLong.of(System.nanoTime() + left.toNanos()),
         "",
-        Optional.empty());
+        Optional.empty(),
+        "",
+        false);
   }
 
   private static List<Claim> claim(Rig rig, MessageMetadata message, Claim.OtherSources others) {

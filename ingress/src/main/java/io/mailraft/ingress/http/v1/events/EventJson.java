@@ -126,8 +126,7 @@ public final class EventJson {
    */
   public static boolean isPermanent(MessageEvent event) {
     return event.what().getAddressUnknown()
-        && AutomaticSuppression.isBadAddress(
-            event.message().envelope().getSender(), event.recipient());
+        && AutomaticSuppression.isBadAddress(event.message().envelope(), event.recipient());
   }
 
   private static void writeClusterEvent(JsonGenerator json, AddClusterEvent event)
