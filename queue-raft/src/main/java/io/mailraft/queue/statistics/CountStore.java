@@ -16,9 +16,9 @@ import java.util.function.ObjLongConsumer;
 /**
  * Entries of the statistics in the key-value store. Thread-safe.
  *
- * <p>Each view has an entry for each hour with mail, like {@code account/2030-01-31T10}. After the
- * end of a day, its hours are summed in {@code account/2030-01-31}. A day without this entry is
- * read from its hours. Days and hours are those of UTC, and are numbered from the Unix epoch.
+ * <p>Each view has an entry for each hour with mail, like {@code domain/2030-01-31T10}. After the
+ * end of a day, its hours are summed in {@code domain/2030-01-31}. A day without this entry is read
+ * from its hours. Days and hours are those of UTC, and are numbered from the Unix epoch.
  */
 final class CountStore {
   static final Namespace<StoredCounts> NAMESPACE =
@@ -80,6 +80,15 @@ final class CountStore {
    * @param visitor gets each row with its hour, or with the first hour of its day
    */
   void scan(
+      View view,
+      long fromHour,
+      long toHour,
+      boolean byHour,
+      ObjLongConsumer<StoredCountRow> visitor) {
+    view.parts().forEach(part -> scanPart(part, fromHour, toHour, byHour, visitor));
+  }
+
+  private void scanPart(
       View view,
       long fromHour,
       long toHour,

@@ -16,8 +16,9 @@ public enum Property {
   RECEIVER(48, 0);
 
   /**
-   * Limits of the counts of an hour or day in KiB, alone and combined with the receiver. Their sum
-   * must fit into one write of the key-value store.
+   * Limits of the counts of an hour or day in KiB, alone and combined with the receiver. The limit
+   * of accounts applies to each {@linkplain View#parts part}. The sum of all others must fit into
+   * one write of the key-value store.
    */
   final int kibMax;
 

@@ -7,6 +7,7 @@ import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.TrimCounts;
 import io.mailraft.api.stored.StoredCountPositions;
+import io.mailraft.api.stored.StoredCountRound;
 import io.mailraft.api.stored.StoredCounts;
 import io.mailraft.api.stored.StoredTallies;
 import io.mailraft.api.stored.Tally;
@@ -34,7 +35,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
 
 /**
  * Task of the control leader that moves counts from the journals of the shards to the statistics.
@@ -42,6 +43,9 @@ import java.util.function.BiPredicate;
  * <p>Each write also replaces the positions in the journals, on the condition that they have not
  * changed since they were read. So each event counts exactly once, even if two nodes believe that
  * they lead. Rows of the journals are deleted only after that write.
+ *
+ * <p>With thousands of accounts, the views need several writes. The positions then name the rows of
+ * this round, and the number of views that contain them. Any leader can continue the round.
  */
 public final class StatisticsCollector {
   /** Interval of {@link #collectIfLeading}. */
@@ -68,6 +72,9 @@ public final class StatisticsCollector {
 
   /** Time after midnight by which the journals on this node have the last results of a day. */
   private static final Duration DAY_END_DELAY = Duration.ofSeconds(5);
+
+  /** Part of a write that is left for the positions, with a round in 256 shards. */
+  private static final int POSITIONS_BYTES_MAX = 8 << 10;
 
   private final KeyValueStore entries;
   private final CountStore store;
@@ -106,7 +113,7 @@ public final class StatisticsCollector {
     private final Map<View, CountTable> tables = new LinkedHashMap<>();
 
     Hour() {
-      View.ALL.forEach(view -> tables.put(view, new CountTable(view)));
+      View.STORED.forEach(view -> tables.put(view, new CountTable(view)));
     }
 
     void add(Tally tally) {
@@ -120,7 +127,7 @@ public final class StatisticsCollector {
           (view, table) -> {
             ByteString added = view.countsAcceptance() ? tally.getCounts() : afterAcceptance;
             if (!added.isEmpty()) {
-              view.names(tally).forEach(name -> table.add(name, added));
+              view.names(tally).forEach(name -> table.add(name, tally.getAccount(), added));
             }
           });
     }
@@ -164,32 +171,35 @@ public final class StatisticsCollector {
   private OptionalLong collect() throws QueueException {
     Optional<Row<StoredCountPositions>> positions = positions();
     List<Long> next = nextIndexes(positions);
-    SortedMap<Long, List<Integer>> shardsByHour = new TreeMap<>();
-    for (int number = 0; number < Math.min(next.size(), shards.size()); number++) {
-      int shard = number;
-      read(
-          shard,
-          next.get(shard),
-          (_, row) -> {
-            shardsByHour.computeIfAbsent(hourOf(row), _ -> new ArrayList<>()).add(shard);
-            return false;
-          });
-    }
+    Optional<StoredCountRound> round =
+        positions
+            .map(Row::value)
+            .filter(StoredCountPositions::hasRound)
+            .map(StoredCountPositions::getRound);
+    SortedMap<Long, List<Integer>> shardsByHour =
+        round.map(open -> shardsOf(open, next)).orElseGet(() -> shardsByFirstHour(next));
     if (shardsByHour.isEmpty()) {
       return OptionalLong.empty();
     }
     long hour = shardsByHour.firstKey();
+    if (round.isPresent()
+        && !shardsByHour.firstEntry().getValue().stream().allMatch(this::isReadable)) {
+      return OptionalLong.of(hour);
+    }
     Optional<WarmUpResults> results = warmUps.results(hour / CountStore.DAY_HOURS);
     Hour counts = new Hour();
     WitnessTable witnesses = store.witnesses(hour);
     for (int shard : shardsByHour.firstEntry().getValue()) {
       int[] rows = {0};
+      long end = round.map(open -> open.getEndIndexes(shard)).orElse(Long.MAX_VALUE);
       // An interrupted read could end within an entry, so its exception ends this run.
       CountJournal.read(
           shards.get(shard).view(),
           next.get(shard),
           (index, row) -> {
-            if (hourOf(row) != hour || (++rows[0] > ROWS_MAX && index >= next.get(shard))) {
+            if (hourOf(row) != hour
+                || index >= end
+                || (++rows[0] > ROWS_MAX && index >= next.get(shard))) {
               return false;
             }
             row.getTalliesList().forEach(counts::add);
@@ -206,19 +216,69 @@ public final class StatisticsCollector {
         return OptionalLong.of(hour);
       }
     }
-    List<EntryChange> changes = new ArrayList<>(changes(hour, counts));
-    witnesses.change().ifPresent(changes::add);
-    var _ = write(positions, next, changes);
+    List<List<EntryChange>> views = changes(hour, counts);
+    witnesses.change().ifPresent(views.getLast()::add);
+    int from = round.map(StoredCountRound::getViews).orElse(0);
+    int to = from + countFitting(views.subList(from, views.size()));
+    StoredCountPositions.Builder after = StoredCountPositions.newBuilder();
+    if (to == views.size()) {
+      after.addAllNextIndexes(next);
+    } else {
+      after
+          .addAllNextIndexes(nextIndexes(positions))
+          .setRound(
+              StoredCountRound.newBuilder().setHour(hour).addAllEndIndexes(next).setViews(to));
+    }
+    var _ = write(positions, after.build(), flat(views.subList(from, to)));
     return OptionalLong.of(hour);
   }
 
   /**
-   * Reads a journal, unless no replica of its shard answers. Its rows are then counted later (I14).
+   * Returns the shards by the hour of their next row. If no replica of a shard answers, its rows
+   * are counted later (I14).
    */
-  private void read(int shard, long fromIndex, BiPredicate<Long, StoredTallies> visitor) {
-    if (shards.get(shard).isReadable()) {
-      CountJournal.read(shards.get(shard).view(), fromIndex, visitor);
+  private SortedMap<Long, List<Integer>> shardsByFirstHour(List<Long> next) {
+    SortedMap<Long, List<Integer>> shardsByHour = new TreeMap<>();
+    for (int shard : IntStream.range(0, next.size()).filter(this::isReadable).toArray()) {
+      CountJournal.read(
+          shards.get(shard).view(),
+          next.get(shard),
+          (_, row) -> {
+            shardsByHour.computeIfAbsent(hourOf(row), _ -> new ArrayList<>()).add(shard);
+            return false;
+          });
     }
+    return shardsByHour;
+  }
+
+  /** Returns the hour of a round with the shards that have rows in it. */
+  private static SortedMap<Long, List<Integer>> shardsOf(StoredCountRound round, List<Long> next) {
+    List<Integer> numbers =
+        IntStream.range(0, round.getEndIndexesCount())
+            .filter(shard -> round.getEndIndexes(shard) > next.get(shard))
+            .boxed()
+            .toList();
+    return new TreeMap<>(Map.of(round.getHour(), numbers));
+  }
+
+  private boolean isReadable(int shard) {
+    return shard < shards.size() && shards.get(shard).isReadable();
+  }
+
+  /** Returns the number of the first views whose changes fit into one write. */
+  private static int countFitting(List<List<EntryChange>> views) {
+    long bytes = POSITIONS_BYTES_MAX;
+    for (int i = 0; i < views.size(); i++) {
+      bytes += bytes(views.get(i));
+      if (bytes > KeyValueStore.WRITE_MAX) {
+        return i;
+      }
+    }
+    return views.size();
+  }
+
+  private static List<EntryChange> flat(List<List<EntryChange>> views) {
+    return views.stream().flatMap(List::stream).toList();
   }
 
   private static long hourOf(StoredTallies row) {
@@ -229,15 +289,19 @@ public final class StatisticsCollector {
     return clock.millis() / CountStore.DAY_MILLIS;
   }
 
-  /** Returns the changes that add counts to an hour. */
-  private List<EntryChange> changes(long hour, Hour counts) {
+  /** Returns the changes that add counts to an hour, for each view in its order. */
+  private List<List<EntryChange>> changes(long hour, Hour counts) {
     long day = hour / CountStore.DAY_HOURS;
-    if (day < today() - CountStore.HOURS_KEPT_DAYS) {
-      return dayChanges(day, counts);
-    }
-    List<EntryChange> changes = new ArrayList<>();
+    boolean hasHours = day >= today() - CountStore.HOURS_KEPT_DAYS;
+    List<List<EntryChange>> views = new ArrayList<>();
     counts.tables.forEach(
         (view, table) -> {
+          List<EntryChange> changes = new ArrayList<>();
+          views.add(changes);
+          if (!hasHours) {
+            changes.add(dayChange(view, day, table));
+            return;
+          }
           if (!table.isEmpty()) {
             Optional<Row<StoredCounts>> before = store.hour(view, hour);
             before.ifPresent(row -> table.add(row.value()));
@@ -246,18 +310,23 @@ public final class StatisticsCollector {
           // The sum of the day is outdated.
           store.day(view, day).ifPresent(row -> changes.add(row.deletion()));
         });
-    return changes;
+    return views;
   }
 
-  /** Returns the changes that store the sum of a day and some further counts. */
-  private List<EntryChange> dayChanges(long day, Hour counts) {
-    List<EntryChange> changes = new ArrayList<>();
-    counts.tables.forEach(
-        (view, table) -> {
-          store.wholeDay(view, day).forEach(row -> table.add(row.value()));
-          changes.add(put(CountStore.dayKey(view, day), table, store.day(view, day)));
-        });
-    return changes;
+  /** Returns the change that stores the sum of a day and some further counts. */
+  private EntryChange dayChange(View view, long day, CountTable further) {
+    store.wholeDay(view, day).forEach(row -> further.add(row.value()));
+    return put(CountStore.dayKey(view, day), further, store.day(view, day));
+  }
+
+  /** Returns as many missing sums of a day as fit into one write. The total is the last one. */
+  private List<EntryChange> missingSums(long day) {
+    List<List<EntryChange>> views =
+        View.STORED.stream()
+            .filter(view -> store.day(view, day).isEmpty())
+            .map(view -> List.of(dayChange(view, day, new CountTable(view))))
+            .toList();
+    return flat(views.subList(0, countFitting(views)));
   }
 
   private static EntryChange put(String key, CountTable table, Optional<Row<StoredCounts>> before) {
@@ -270,20 +339,23 @@ public final class StatisticsCollector {
    * @param positions entry that was read before the entries that are changed
    */
   private boolean write(
-      Optional<Row<StoredCountPositions>> positions, List<Long> next, List<EntryChange> changes)
+      Optional<Row<StoredCountPositions>> positions,
+      StoredCountPositions after,
+      List<EntryChange> changes)
       throws QueueException {
     List<EntryChange> all = new ArrayList<>(changes);
-    all.add(positionsChange(positions, next));
+    all.add(positionsChange(positions, after));
     recentBytes += bytes(all);
     return entries.write(all);
   }
 
   private static EntryChange positionsChange(
-      Optional<Row<StoredCountPositions>> positions, List<Long> next) {
-    return POSITIONS.put(
-        KEY,
-        StoredCountPositions.newBuilder().addAllNextIndexes(next).build(),
-        positions.map(Row::revision).orElse(0L));
+      Optional<Row<StoredCountPositions>> positions, StoredCountPositions after) {
+    return POSITIONS.put(KEY, after, positions.map(Row::revision).orElse(0L));
+  }
+
+  private static StoredCountPositions unchanged(Optional<Row<StoredCountPositions>> positions) {
+    return positions.map(Row::value).orElseGet(StoredCountPositions::getDefaultInstance);
   }
 
   private static long bytes(List<EntryChange> changes) {
@@ -322,22 +394,22 @@ public final class StatisticsCollector {
       long day = found.getKey();
       List<EntryChange> changes = new ArrayList<>();
       if (store.day(View.TOTAL, day).isEmpty()) {
-        changes.addAll(dayChanges(day, new Hour()));
+        changes.addAll(missingSums(day));
       } else if (found.getValue() && day < today - CountStore.HOURS_KEPT_DAYS) {
-        View.ALL.forEach(
+        View.STORED.forEach(
             view -> store.hours(view, day).forEach(row -> changes.add(row.deletion())));
       } else if (day < today - CountStore.DAYS_KEPT) {
-        View.ALL.forEach(
+        View.STORED.forEach(
             view -> store.day(view, day).ifPresent(row -> changes.add(row.deletion())));
       }
       if (!changes.isEmpty()) {
-        var _ = write(positions, nextIndexes(positions), changes);
+        var _ = write(positions, unchanged(positions), changes);
         return true;
       }
     }
     List<EntryChange> outdated =
         WitnessTable.outdated(entries, clock.millis() / CountStore.HOUR_MILLIS);
-    return !outdated.isEmpty() && write(positions, nextIndexes(positions), outdated);
+    return !outdated.isEmpty() && write(positions, unchanged(positions), outdated);
   }
 
   /**
@@ -380,13 +452,13 @@ public final class StatisticsCollector {
           Optional<Row<StoredCountPositions>> positions = positions();
           // Otherwise the leader could store the sum of a day that lacks these hours.
           List<EntryChange> all =
-              new ArrayList<>(List.of(positionsChange(positions, nextIndexes(positions))));
+              new ArrayList<>(List.of(positionsChange(positions, unchanged(positions))));
           Set<String> keys = new HashSet<>();
           long bytes = bytes(all);
           for (Map.Entry<Long, List<SampleStatistics>> hour : byHour.entrySet()) {
             Hour counts = new Hour();
             hour.getValue().forEach(sample -> counts.add(CountMessages.tally(sample)));
-            List<EntryChange> changes = changes(hour.getKey(), counts);
+            List<EntryChange> changes = flat(changes(hour.getKey(), counts));
             bytes += bytes(changes);
             // Hours can share the entries of their day. The later hour must read the changed
             // entries.

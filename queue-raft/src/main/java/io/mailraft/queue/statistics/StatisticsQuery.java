@@ -45,6 +45,7 @@ public final class StatisticsQuery {
   private static final int NAMES_MAX = 4 * LIMIT_MAX;
 
   private final CountStore store;
+  private final OwnerFilter owner;
   private final ReadMeter meter;
   private final AccountDirectory accounts;
   private final Optional<Property> by;
@@ -76,6 +77,7 @@ public final class StatisticsQuery {
       OwnerFilter owner,
       ReadMeter meter,
       Instant now) {
+    this.owner = owner;
     this.meter = meter;
     this.accounts = accounts;
     this.store = new CountStore(entries);
@@ -254,7 +256,7 @@ public final class StatisticsQuery {
   /** Visits the rows that match the filters. */
   private void scan(View view, ObjLongConsumer<StoredCountRow> visitor) {
     store.scan(
-        view,
+        owner.all() ? view : view.partOf(owner.owner().orElse("")),
         fromHour,
         toHour,
         stepHours == 1,

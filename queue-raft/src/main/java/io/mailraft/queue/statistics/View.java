@@ -2,9 +2,12 @@ package io.mailraft.queue.statistics;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.api.stored.Tally;
+import io.mailraft.queue.shard.row.EventRow;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -12,8 +15,13 @@ import java.util.stream.Stream;
  * one.
  *
  * @param properties the receiver first
+ * @param part number of a part of the view of accounts, which has the accounts with this hash;
+ *     empty for a whole view
  */
-record View(List<Property> properties) {
+record View(List<Property> properties, OptionalInt part) {
+  /** Number of values in which the accounts of an hour or day are stored. */
+  private static final int ACCOUNT_PARTS = 16;
+
   static final View TOTAL = new View(List.of());
 
   /** All views. The total is last. */
@@ -27,8 +35,15 @@ record View(List<Property> properties) {
           .flatMap(views -> views)
           .toList();
 
+  /** Views and parts that have entries of their own. The parts are first, the total is last. */
+  static final List<View> STORED = ALL.stream().flatMap(view -> view.parts().stream()).toList();
+
   private static final char SEPARATOR = '\0';
   private static final CharMatcher CONTROL = CharMatcher.inRange('\0', '\037');
+
+  private View(List<Property> properties) {
+    this(properties, OptionalInt.empty());
+  }
 
   static View of(Property property) {
     return new View(List.of(property));
@@ -54,11 +69,31 @@ record View(List<Property> properties) {
                         + "; use one property, or the receiver and one other"));
   }
 
+  /** Returns the parts in which this view is stored, or only this view. */
+  List<View> parts() {
+    return part.isEmpty() && properties.equals(List.of(Property.ACCOUNT))
+        ? IntStream.range(0, ACCOUNT_PARTS)
+            .mapToObj(number -> new View(properties, OptionalInt.of(number)))
+            .toList()
+        : List.of(this);
+  }
+
+  /** Returns the part with the rows of the account with an id, or else this view. */
+  View partOf(String account) {
+    return parts().stream().filter(view -> view.contains(account)).findFirst().orElseThrow();
+  }
+
+  private boolean contains(String account) {
+    return part.isEmpty()
+        || Math.floorMod(EventRow.hash(account), ACCOUNT_PARTS) == part.getAsInt();
+  }
+
   /** Returns the start of the keys of this view. */
   String prefix() {
+    String end = part.isEmpty() ? "/" : "." + part.getAsInt() + "/";
     return properties.isEmpty()
         ? "total/"
-        : properties.stream().map(Property::id).collect(Collectors.joining("+", "", "/"));
+        : properties.stream().map(Property::id).collect(Collectors.joining("+", "", end));
   }
 
   /** Returns the limit of a stored value. */
@@ -80,6 +115,9 @@ record View(List<Property> properties) {
   List<String> names(Tally tally) {
     if (properties.isEmpty()) {
       return List.of("");
+    }
+    if (!contains(tally.getAccount())) {
+      return List.of();
     }
     String start = properties.size() == 1 ? "" : printable(tally.getReceiver()) + SEPARATOR;
     return properties.getLast().values(tally).stream()

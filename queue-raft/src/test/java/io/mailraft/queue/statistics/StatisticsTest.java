@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.GetStatisticsRequest;
@@ -12,6 +13,7 @@ import io.mailraft.api.admin.SampleStatistics;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.api.stored.StoredCountRow;
 import io.mailraft.api.stored.StoredWitness;
 import io.mailraft.api.stored.Tally;
 import io.mailraft.api.stored.Witness;
@@ -23,6 +25,8 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.shard.row.Counts;
+import io.mailraft.queue.shard.row.Counts.Counter;
 import io.mailraft.queue.shard.row.Evidence;
 import io.mailraft.queue.submit.Upload;
 import io.mailraft.testkit.cluster.Await;
@@ -89,12 +93,16 @@ class StatisticsTest {
   }
 
   private void submit(String... tags) throws Exception {
+    submitAs("shop:1", tags);
+  }
+
+  private void submitAs(String account, String... tags) throws Exception {
     try (Upload upload = queue.begin()) {
       upload.write(ByteBuffer.wrap("Subject: a\r\n\r\nb\r\n".getBytes(UTF_8)));
       upload.commit(
           Envelope.newBuilder()
               .setSender("a@example.com")
-              .setUser("shop:1")
+              .setUser(account)
               .addAllTags(List.of(tags))
               .build(),
           List.of(
@@ -194,6 +202,70 @@ class StatisticsTest {
     }
     assertThat(View.ALL.stream().mapToInt(View::bytesMax).sum())
         .isLessThan(KeyValueStore.WRITE_MAX);
+  }
+
+  @Test
+  void i15_the_tags_of_one_account_do_not_displace_those_of_another() {
+    View view = View.of(Property.TAG);
+    CountTable first = new CountTable(view);
+    first.add("rare", "small:1", new Counts().add(Counter.ACCEPTED, 1).toByteString());
+    CountTable second = new CountTable(view);
+    second.add(first.stored());
+    for (int tag = 0; tag < 10_000; tag++) {
+      second.add("tag" + tag, "large:1", new Counts().add(Counter.ACCEPTED, 9).toByteString());
+    }
+    assertThat(second.stored().getRowsList())
+        .extracting(StoredCountRow::getName)
+        .contains("rare", CountTable.OTHER);
+  }
+
+  /** Stores the accounts of an hour in parts that together exceed a write. */
+  private void storeAccounts(long hour, int accounts) throws Exception {
+    ByteString one = new Counts().add(Counter.ACCEPTED, 1).toByteString();
+    for (View part : View.of(Property.ACCOUNT).parts()) {
+      CountTable table = new CountTable(part);
+      for (int i = 0; i < accounts; i++) {
+        Tally tally = Tally.newBuilder().setAccount("a".repeat(150) + i + ":1").build();
+        part.names(tally).forEach(name -> table.add(name, name, one));
+      }
+      queue.entries().put(CountStore.NAMESPACE, CountStore.hourKey(part, hour), table.stored());
+    }
+    CountTable total = new CountTable(View.TOTAL);
+    total.add("", "", new Counts().add(Counter.ACCEPTED, accounts).toByteString());
+    queue.entries().put(CountStore.NAMESPACE, CountStore.hourKey(View.TOTAL, hour), total.stored());
+  }
+
+  @Test
+  void i16_each_of_many_accounts_keeps_its_counts_although_they_need_several_writes()
+      throws Exception {
+    int accounts = 8_000;
+    int senders = 50;
+    long hour = now.toEpochMilli() / CountStore.HOUR_MILLIS;
+    storeAccounts(hour - 2 * CountStore.DAY_HOURS, accounts);
+    storeAccounts(hour, accounts);
+    for (int run = 0; run < 3; run++) {
+      for (int i = 0; i < senders; i++) {
+        submitAs("sender" + i + ":1");
+      }
+      // A new collector continues the round, as another leader would.
+      LoneQueue.newStatisticsCollector(queue).collectIfLeading();
+    }
+    long accepted = 2L * accounts + 3L * senders;
+    CountStore store = new CountStore(queue.entries());
+    for (int run = 0; run < 10; run++) {
+      LoneQueue.newStatisticsCollector(queue).collectIfLeading();
+    }
+    assertThat(store.day(View.TOTAL, hour / CountStore.DAY_HOURS - 2)).isPresent();
+    GetStatisticsResponse all = read(by("account").setLimit(5_000));
+    assertThat(all.getTotal().getSum().getAccepted()).isEqualTo(accepted);
+    assertThat(all.getRowCount()).isEqualTo(accounts + senders);
+    assertThat(all.getRowsList().subList(0, senders))
+        .allMatch(row -> row.getName().startsWith("sender") && row.getSum().getAccepted() == 3);
+    assertThat(all.getRowsList().stream().mapToLong(row -> row.getSum().getAccepted()).sum())
+        .isEqualTo(accepted);
+    GetStatisticsResponse own =
+        queue.statistics(by("").build(), OwnerFilter.of("sender7:1"), ReadMeter.NONE);
+    assertThat(own.getTotal().getSum().getAccepted()).isEqualTo(3);
   }
 
   /** Returns one delivery for each of some accounts in each of 24 hours. */
