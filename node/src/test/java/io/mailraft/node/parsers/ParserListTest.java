@@ -47,7 +47,7 @@ class ParserListTest {
           "resources of the program",
           "Phrase ReplyRules AdminOpenApi",
           "rows that nodes have stored",
-          "Rows ShardReader Namespace EndedRow NotificationTable TimelineTable flow.Flow flow.Sender flow.Priority",
+          "Rows ShardReader Namespace EndedRow EventRow NotificationTable TimelineTable flow.Flow flow.Sender flow.Priority",
           "records that StateMachineFuzzTest covers",
           "QuotaCounter MemberList",
           "stored messages, which they pass to HeaderSectionEnd and HeaderFields",

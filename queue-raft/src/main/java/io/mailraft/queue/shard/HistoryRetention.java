@@ -6,11 +6,13 @@ import io.mailraft.api.log.TrimTimelines;
 import io.mailraft.api.stored.StoredAccountHistory;
 import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.queue.shard.row.EventRow;
+import io.mailraft.queue.shard.row.HistoryTotals;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Table;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -78,6 +80,35 @@ final class HistoryRetention {
   private long keysAfter;
   private long nextSelectionMillis;
   private long nextNewestScanMillis;
+
+  /**
+   * Size of the history that each account can keep, by max-min fairness: small accounts keep all,
+   * and the large ones get equal parts of the rest.
+   *
+   * @param bytes size of the share; the largest number if the history is within its limit
+   * @param fraction the share as a part of the limit, 0 to 1
+   */
+  private record FairShare(long bytes, double fraction) {
+    /**
+     * @param sizes bytes of each account
+     * @param totalBytes their sum and the event stream, which counts for the accounts in proportion
+     */
+    static FairShare of(long[] sizes, long totalBytes, long bytesMax) {
+      if (totalBytes > bytesMax) {
+        long[] sorted = Arrays.stream(sizes).sorted().toArray();
+        long limit = (long) ((double) bytesMax / totalBytes * Arrays.stream(sorted).sum());
+        long left = limit;
+        for (int i = 0; i < sorted.length; i++) {
+          long share = left / (sorted.length - i);
+          if (sorted[i] > share) {
+            return new FairShare(share, (double) share / Math.max(1, limit));
+          }
+          left -= sorted[i];
+        }
+      }
+      return new FairShare(Long.MAX_VALUE, 1);
+    }
+  }
 
   /**
    * Range of rows by time or by log index.

@@ -16,9 +16,10 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.Rows;
-import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
+import io.mailraft.queue.shard.row.EventStreamTable;
+import io.mailraft.queue.shard.row.HistoryTotals;
 import io.mailraft.queue.shard.row.SearchRow;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
@@ -347,8 +348,12 @@ final class TimelineTable {
     }
     batch.delete(ShardKeys.EVENT, key);
     totals.count(account, -((long) key.length + row.get().length), batch);
-    Position position = new Position(ShardKeys.eventIndex(key), ShardKeys.eventOrdinal(key));
-    stream.remove(account, position, parse(id, row.get()).getStampMillis(), batch);
+    stream.remove(
+        account,
+        ShardKeys.eventIndex(key),
+        ShardKeys.eventOrdinal(key),
+        parse(id, row.get()).getStampMillis(),
+        batch);
     return 1;
   }
 
@@ -404,8 +409,8 @@ final class TimelineTable {
     }
     batch.delete(ShardKeys.ENDED_MESSAGE, key);
     totals.count(account, -bytes, batch);
-    Position accepted = new Position(message.getIndex(), message.getOrdinal());
-    stream.remove(account, accepted, message.getStampMillis(), batch);
+    stream.remove(
+        account, message.getIndex(), message.getOrdinal(), message.getStampMillis(), batch);
     long ended = message.getEndedMillis();
     if (ended >= idsBeforeMillis) {
       batch.put(

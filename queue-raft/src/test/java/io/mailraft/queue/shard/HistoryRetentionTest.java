@@ -26,6 +26,7 @@ import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
+import io.mailraft.queue.shard.row.HistoryTotals;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;

@@ -14,6 +14,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.EventRow;
+import io.mailraft.queue.shard.row.HistoryTotals;
 import io.mailraft.queue.shard.row.SearchRow;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;

@@ -1,11 +1,8 @@
-package io.mailraft.queue.shard;
+package io.mailraft.queue.shard.row;
 
 import io.mailraft.api.log.TrimHistory;
 import io.mailraft.api.stored.StoredEventMark;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.shard.TimelineReader.Position;
-import io.mailraft.queue.shard.row.EventRow;
-import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
 import java.util.ArrayList;
@@ -19,44 +16,45 @@ import java.util.TreeSet;
  * reference is removed with its event, or when the leader trims the start of the stream. The apply
  * thread owns this object.
  */
-final class EventStreamTable {
+public final class EventStreamTable {
   private final HistoryTotals totals;
   private final List<EventRow.Reference> added = new ArrayList<>();
-  private final NavigableSet<Position> removed = new TreeSet<>();
+  private final NavigableSet<StoredEventMark> removed = new TreeSet<>(HistoryTotals.LOG_ORDER);
 
-  EventStreamTable(HistoryTotals totals) {
+  public EventStreamTable(HistoryTotals totals) {
     this.totals = totals;
   }
 
   /** Starts a log entry. */
-  void begin() {
+  public void begin() {
     added.clear();
     removed.clear();
   }
 
   /** Appends an event of the current entry, and returns its ordinal. */
-  int add(MessageId id, String account) {
+  public int add(MessageId id, String account) {
     added.add(new EventRow.Reference(added.size(), id, EventRow.hash(account)));
     return added.size() - 1;
   }
 
   /** Removes an event of an earlier entry. */
-  void remove(String account, Position position, long stampMillis, Batch batch) {
-    totals.onDeleted(account, mark(position, stampMillis), batch);
-    if (position.index() >= totals.feedStart()) {
-      removed.add(position);
+  public void remove(String account, long index, int ordinal, long stampMillis, Batch batch) {
+    StoredEventMark event = mark(index, ordinal, stampMillis);
+    totals.onDeleted(account, event, batch);
+    if (index >= totals.feedStart()) {
+      removed.add(event);
     }
   }
 
   /** Writes the changes at the end of an entry, each row once. */
-  void write(AppliedPosition at, Batch batch) {
+  public void write(AppliedPosition at, Batch batch) {
     for (int from = 0; from < added.size(); from += EventRow.EVENTS_MAX) {
       int to = Math.min(added.size(), from + EventRow.EVENTS_MAX);
       put(new EventRow(at.index(), at.stampMillis(), added.subList(from, to)), batch);
     }
     while (!removed.isEmpty()) {
-      Position first = removed.getFirst();
-      byte[] key = EventRow.key(first.index(), first.ordinal());
+      StoredEventMark first = removed.getFirst();
+      byte[] key = EventRow.key(first.getIndex(), first.getOrdinal());
       batch.get(ShardKeys.EVENT_STREAM, key).ifPresent(value -> rewrite(key, value, batch));
       removed.remove(first);
     }
@@ -73,7 +71,7 @@ final class EventStreamTable {
     EventRow row = EventRow.parse(key, value);
     List<EventRow.Reference> kept = new ArrayList<>();
     for (EventRow.Reference reference : row.references()) {
-      if (!removed.remove(new Position(row.index(), reference.ordinal()))) {
+      if (!removed.remove(mark(row.index(), reference.ordinal(), row.stampMillis()))) {
         kept.add(reference);
       }
     }
@@ -86,7 +84,7 @@ final class EventStreamTable {
   }
 
   /** Removes whole entries from the start of the stream. Returns the number of removed rows. */
-  int trim(TrimHistory record, Batch batch) {
+  public int trim(TrimHistory record, Batch batch) {
     List<EventRow> rows = new ArrayList<>();
     long[] start = {record.getFeedBeforeIndex()};
     batch.scan(
@@ -111,19 +109,19 @@ final class EventStreamTable {
     totals.raiseFeedStart(start[0]);
     if (!rows.isEmpty()) {
       EventRow last = rows.getLast();
-      Position position = new Position(last.index(), last.references().getLast().ordinal());
-      totals.onFeedDeleted(mark(position, last.stampMillis()));
+      totals.onFeedDeleted(
+          mark(last.index(), last.references().getLast().ordinal(), last.stampMillis()));
     }
     if (record.getFeedLost()) {
-      totals.onFeedDeleted(mark(new Position(record.getFeedBeforeIndex(), -1), 0));
+      totals.onFeedDeleted(mark(record.getFeedBeforeIndex(), -1, 0));
     }
     return rows.size();
   }
 
-  private static StoredEventMark mark(Position position, long stampMillis) {
+  private static StoredEventMark mark(long index, int ordinal, long stampMillis) {
     return StoredEventMark.newBuilder()
-        .setIndex(position.index())
-        .setOrdinal(position.ordinal())
+        .setIndex(index)
+        .setOrdinal(ordinal)
         .setMillis(stampMillis)
         .build();
   }

@@ -1,4 +1,4 @@
-package io.mailraft.queue.shard;
+package io.mailraft.queue.shard.row;
 
 import io.mailraft.api.stored.StoredAccountHistory;
 import io.mailraft.api.stored.StoredAccountHistoryOrBuilder;
@@ -7,10 +7,9 @@ import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.api.stored.StoredHistoryOrBuilder;
 import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.raft.Rows;
-import io.mailraft.queue.shard.TimelineReader.Position;
-import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.Batch;
 import io.mailraft.queue.store.ReadView;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -20,7 +19,11 @@ import java.util.function.BiConsumer;
  * empty id stands for mail and cluster events without an account. The apply thread owns this
  * object; any thread can call {@link #bytes} and the static methods.
  */
-final class HistoryTotals {
+public final class HistoryTotals {
+  static final Comparator<StoredEventMark> LOG_ORDER =
+      Comparator.comparingLong(StoredEventMark::getIndex)
+          .thenComparingInt(StoredEventMark::getOrdinal);
+
   /** Rows that the current entry has changed. */
   private final Map<String, StoredAccountHistory.Builder> accounts = new LinkedHashMap<>();
 
@@ -28,7 +31,7 @@ final class HistoryTotals {
   private boolean changed;
   private volatile long bytes;
 
-  void load(ReadView view) {
+  public void load(ReadView view) {
     accounts.clear();
     changed = false;
     total = read(view).toBuilder();
@@ -36,17 +39,17 @@ final class HistoryTotals {
   }
 
   /** Returns the size of all rows of timelines, search index and event stream. */
-  long bytes() {
+  public long bytes() {
     return bytes;
   }
 
   /** Returns the row of an account, which is written at the end of the entry. */
-  StoredAccountHistory.Builder account(String account, Batch batch) {
+  public StoredAccountHistory.Builder account(String account, Batch batch) {
     return accounts.computeIfAbsent(account, _ -> read(batch, account).toBuilder());
   }
 
   /** Changes the size of the history of an account. */
-  void count(String account, long change, Batch batch) {
+  public void count(String account, long change, Batch batch) {
     StoredAccountHistory.Builder row = account(account, batch);
     row.setBytes(checked(row.getBytes() + change));
     count(change);
@@ -93,7 +96,7 @@ final class HistoryTotals {
   }
 
   /** Writes the changed rows at the end of an entry. */
-  void write(Batch batch) {
+  public void write(Batch batch) {
     accounts.forEach(
         (account, row) -> {
           if (isUnused(row, total)) {
@@ -112,16 +115,17 @@ final class HistoryTotals {
   }
 
   /** Returns whether an account has no history, and its readers find their gap without its row. */
-  static boolean isUnused(StoredAccountHistoryOrBuilder account, StoredHistoryOrBuilder total) {
+  public static boolean isUnused(
+      StoredAccountHistoryOrBuilder account, StoredHistoryOrBuilder total) {
     return account.getBytes() == 0
-        && Position.of(account.getDeleted()).compareTo(Position.of(total.getFeedDeleted())) <= 0;
+        && LOG_ORDER.compare(account.getDeleted(), total.getFeedDeleted()) <= 0;
   }
 
-  static StoredEventMark later(StoredEventMark one, StoredEventMark other) {
-    return Position.of(one).compareTo(Position.of(other)) < 0 ? other : one;
+  public static StoredEventMark later(StoredEventMark one, StoredEventMark other) {
+    return LOG_ORDER.compare(one, other) < 0 ? other : one;
   }
 
-  static StoredHistory read(ReadView view) {
+  public static StoredHistory read(ReadView view) {
     return view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
         .map(
             row ->
@@ -130,14 +134,14 @@ final class HistoryTotals {
         .orElseGet(StoredHistory::getDefaultInstance);
   }
 
-  static StoredAccountHistory read(ReadView view, String account) {
+  public static StoredAccountHistory read(ReadView view, String account) {
     return view.get(ShardKeys.ACCOUNT_HISTORY, ShardKeys.account(account))
         .map(row -> parse(account, row))
         .orElseGet(StoredAccountHistory::getDefaultInstance);
   }
 
   /** Visits the rows of all accounts. */
-  static void scan(ReadView view, BiConsumer<String, StoredAccountHistory> visitor) {
+  public static void scan(ReadView view, BiConsumer<String, StoredAccountHistory> visitor) {
     view.scan(
         ShardKeys.ACCOUNT_HISTORY,
         ShardKeys.FIRST,
