@@ -88,16 +88,17 @@ public final class CountJournal {
     tally(counted(envelope, delivery), zone, "", "", batch).counts().add(Counter.ACCEPTED, 1);
     // In counters of their own, so that rules for harmful senders do not see this mail.
     if (envelope.hasNotification()) {
-      countCaused(envelope.getUser(), Counter.NOTIFICATIONS, zone, batch);
+      countCaused(envelope, envelope.getUser(), Counter.NOTIFICATIONS, zone, batch);
     } else if (envelope.getForwardedReport()) {
-      countCaused(envelope.getCausedBy(), Counter.FORWARDED_REPORTS, zone, batch);
+      countCaused(envelope, envelope.getCausedBy(), Counter.FORWARDED_REPORTS, zone, batch);
     }
   }
 
-  private void countCaused(String user, Counter counter, String zone, Batch batch) {
-    tally(Envelope.newBuilder().setUser(user).build(), zone, "", "", batch)
-        .counts()
-        .add(counter, 1);
+  private void countCaused(
+      Envelope returned, String user, Counter counter, String zone, Batch batch) {
+    Envelope cause =
+        Envelope.newBuilder().setUser(user).setSenderDomain(returned.getSenderDomain()).build();
+    tally(cause, zone, "", "", batch).counts().add(counter, 1);
   }
 
   /**
