@@ -400,7 +400,7 @@ final class RandomLog {
     return Outcome.newBuilder()
         .setId(id)
         .setSeq(seq)
-        .setKind(OutcomeKind.forNumber(1 + random.nextInt(5)))
+        .setKind(OutcomeKind.forNumber(1 + random.nextInt(6)))
         .setDelayMillis(random.nextInt(3000))
         .setReply("250 2.0.0 OK")
         .setNextZone(random.nextInt(3) == 0 ? ZONES[random.nextInt(ZONES.length)] : "")
