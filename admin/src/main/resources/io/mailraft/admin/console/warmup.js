@@ -38,7 +38,7 @@ export function WarmUps({ source }) {
       <thead>
         <tr>
           ${!source && html`<th>Source</th>`}
-          <th>Receiver</th><th>State</th><th>Step</th><th class="number">Sent today</th><th class="number">Limit</th><th>Expected end</th><th>Reason</th><${ActionsHeader} />
+          <th>Receiver</th><th>State</th><th class="number">Step</th><th class="number">Sent today</th><th class="number">Limit</th><th>Expected end</th><th>Reason</th><${ActionsHeader} />
         </tr>
       </thead>
       <tbody>
@@ -49,7 +49,7 @@ export function WarmUps({ source }) {
               ${!source && html`<th><${ObjectLink} kind="source" value=${warmUp.source} /></th>`}
               <th><${Text} value=${receiverText(warmUp.receiver)} /></th>
               <td><${State} value=${warmUp.state} /></td>
-              <td>${warmUp.step} of ${warmUp.steps}</td>
+              <td class="number">${warmUp.step} of ${warmUp.steps}</td>
               <td class="number">${number(warmUp.sent)}</td>
               <td class="number">${complete ? "none" : number(warmUp.limit)}</td>
               <td>${complete ? "" : warmUp.expectedEnd || "unknown"}</td>
