@@ -217,7 +217,8 @@ public final class StatisticsCollector {
       }
     }
     List<List<EntryChange>> views = changes(hour, counts);
-    witnesses.change().ifPresent(views.getLast()::add);
+    // Without their witnesses, the repeated events of a mailbox would count for the rules.
+    witnesses.change().ifPresent(views.getFirst()::add);
     int from = round.map(StoredCountRound::getViews).orElse(0);
     int to = from + countFitting(views.subList(from, views.size()));
     StoredCountPositions.Builder after = StoredCountPositions.newBuilder();
