@@ -149,4 +149,25 @@ class ChangeSafetyTest {
                 outage))
         .hasValueSatisfying(text -> assertThat(text).contains("its pool needs 192.0.2.3"));
   }
+
+  @Test
+  void a_sanction_for_complaints_without_a_trusted_reporter_gets_a_warning() throws Exception {
+    String document =
+        """
+        senders: { automation: [{ when: complaints, do: %s }] }
+        reports: { domain: bounces.example.com, postmaster: postmaster@example.com%s }
+        """;
+    assertThat(
+            ChangeSafety.withoutReporters(
+                ClusterDocumentYaml.parse(document.formatted("suspend", ""), "f")))
+        .singleElement()
+        .asString()
+        .contains("suspend", "reports.trusted");
+    for (String safe :
+        List.of(
+            document.formatted("alert", ""),
+            document.formatted("suspend", ", trusted: [fbl.example.net]"))) {
+      assertThat(ChangeSafety.withoutReporters(ClusterDocumentYaml.parse(safe, "f"))).isEmpty();
+    }
+  }
 }

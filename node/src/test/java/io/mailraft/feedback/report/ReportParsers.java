@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
@@ -29,12 +30,19 @@ public final class ReportParsers {
     return ReturnPath.verify(localPart, KEY);
   }
 
-  /** Verifies the signatures of a message, each of which gets the same key. */
+  /** Verifies the signatures of a message, and returns whether one has needed its key. */
   public static boolean signatures(byte[] message) throws IOException {
     BodyHashes body = new BodyHashes();
     body.update(ByteBuffer.wrap(message));
-    return new SignatureVerifier(_ -> List.of("p=AAAA"), InstantSource.fixed(Instant.EPOCH))
+    List<String> lookups = new ArrayList<>();
+    SignatureVerifier.KeyLookup keys =
+        name -> {
+          lookups.add(name);
+          return List.of("p=AAAA");
+        };
+    new SignatureVerifier(keys, InstantSource.fixed(Instant.EPOCH))
         .isSignedBy(Set.of("example.com"), HeaderFields.parse(message), body);
+    return !lookups.isEmpty();
   }
 
   public static String signedReturnPath() {
