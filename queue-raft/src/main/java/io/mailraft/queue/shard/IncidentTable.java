@@ -113,11 +113,7 @@ public final class IncidentTable {
 
   private static void put(
       MessageId id, StoredMessage message, StoredIncidents.Builder incidents, Batch batch) {
-    byte[] key = ShardKeys.message(id);
-    // The table allows only one value of a key between two removals.
-    batch.delete(ShardKeys.MESSAGE, key);
-    batch.put(
-        ShardKeys.MESSAGE, key, message.toBuilder().setIncidents(incidents).build().toByteArray());
+    MessageTable.replace(id, message.toBuilder().setIncidents(incidents).build(), batch);
   }
 
   /** Returns the number of deliveries that are held as poison, up to {@link #COUNTED_MAX}. */

@@ -313,10 +313,7 @@ final class MessageTable {
         if (!row.getCopy()
             && open <= message.getCopies()
             && open == openCopies(id, message, batch)) {
-          batch.put(
-              ShardKeys.MESSAGE,
-              key,
-              message.toBuilder().setOwnEndedMillis(stampMillis).build().toByteArray());
+          replace(id, message.toBuilder().setOwnEndedMillis(stampMillis).build(), batch);
           removeDeadline(id, message, batch);
         }
         return message;
@@ -329,6 +326,14 @@ final class MessageTable {
       end(id, message, stampMillis, batch);
     }
     return message;
+  }
+
+  /** Replaces the row of an open message. */
+  static void replace(MessageId id, StoredMessage message, Batch batch) {
+    byte[] key = ShardKeys.message(id);
+    // The table allows only one value of a key between two removals.
+    batch.delete(ShardKeys.MESSAGE, key);
+    batch.put(ShardKeys.MESSAGE, key, message.toByteArray());
   }
 
   private static long openCopies(MessageId id, StoredMessage message, ReadView view) {

@@ -301,6 +301,7 @@ final class RandomLog {
               .setHeld(random.nextInt(15) == 0 ? "by a rule" : "")
               .setDiscarded(random.nextInt(30) == 0 ? "by a rule" : "")
               .setEnded(seq > 1 && random.nextInt(30) == 0 ? DeliveryState.END_DELIVERED_VALUE : 0)
+              .setCopy(seq > 1 && id.stem() % 5 == 0)
               .setDomain(domain(id, seq)));
     }
     return message.build();
