@@ -183,7 +183,8 @@ public final class StatisticsCollector {
     }
     long hour = shardsByHour.firstKey();
     if (round.isPresent()
-        && !shardsByHour.firstEntry().getValue().stream().allMatch(this::isReadable)) {
+        && !shardsByHour.firstEntry().getValue().stream()
+            .allMatch(shard -> hasRowsBefore(shard, round.get().getEndIndexes(shard)))) {
       return OptionalLong.of(hour);
     }
     Optional<WarmUpResults> results = warmUps.results(hour / CountStore.DAY_HOURS);
@@ -264,6 +265,11 @@ public final class StatisticsCollector {
 
   private boolean isReadable(int shard) {
     return shard < shards.size() && shards.get(shard).isReadable();
+  }
+
+  /** The replica of a new leader can lag behind the rows with which a round began. */
+  private boolean hasRowsBefore(int shard, long index) {
+    return isReadable(shard) && shards.get(shard).applied().index() >= index - 1;
   }
 
   /** Returns the number of the first views whose changes fit into one write. */

@@ -19,11 +19,13 @@ import io.mailraft.api.stored.Tally;
 import io.mailraft.api.stored.Witness;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.FakeGroup;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
+import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Counts.Counter;
@@ -235,6 +237,17 @@ class StatisticsTest {
     queue.entries().put(CountStore.NAMESPACE, CountStore.hourKey(View.TOTAL, hour), total.stored());
   }
 
+  /** Runs a leader whose replicas of the shards have applied nothing, and fail if they are read. */
+  private void collectWithLaggingReplicas() throws Exception {
+    new StatisticsCollector(
+            queue.entries(),
+            List.of(new FakeGroup(), new FakeGroup()),
+            (_, _) -> new ApplyResult.Accepted(0, 0),
+            queue.warmUps(),
+            InstantSource.system())
+        .collectIfLeading();
+  }
+
   @Test
   void i16_each_of_many_accounts_keeps_its_counts_although_they_need_several_writes()
       throws Exception {
@@ -249,6 +262,9 @@ class StatisticsTest {
       }
       // A new collector continues the round, as another leader would.
       LoneQueue.newStatisticsCollector(queue).collectIfLeading();
+      if (run == 0) {
+        collectWithLaggingReplicas();
+      }
     }
     long accepted = 2L * accounts + 3L * senders;
     CountStore store = new CountStore(queue.entries());
