@@ -18,8 +18,10 @@ public interface ClaimDemandListener {
    * @param sender only the claims of this sender, as {@link io.mailraft.runtime.flow.Sender#text};
    *     empty for those of all other senders
    * @param claims maximum number of claims that the engine can use now, 0 or more
+   * @param sharedRate whether the claims wait for a rate of the whole cluster, so that another node
+   *     could not send more
    */
-  void limitDomain(String zone, String domain, String sender, int claims);
+  void limitDomain(String zone, String domain, String sender, int claims, boolean sharedRate);
 
   /** Removes the limit of a domain. */
   void unlimitDomain(String zone, String domain, String sender);

@@ -6,6 +6,7 @@ import io.mailraft.config.zone.ReceiverResolver;
 import io.mailraft.config.zone.ZoneConfig;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /**
@@ -19,6 +20,8 @@ import java.util.OptionalInt;
  * @param receivers settings by domain and MX host; limits are for the whole cluster
  * @param shares this node's shares of the cluster's connection limits
  * @param blocklistPause longest time between two tests of a source that a site has blocklisted
+ * @param owners number of nodes that send from a source, by its id; 1 if it is missing. Each has an
+ *     equal part of its weight
  */
 public record ZoneAssignment(
     ZoneConfig config,
@@ -27,9 +30,23 @@ public record ZoneAssignment(
     List<PoolSource> elsewhere,
     ReceiverResolver receivers,
     Shares shares,
-    Duration blocklistPause) {
+    Duration blocklistPause,
+    Map<String, Integer> owners) {
+
+  /** Creates an assignment in which no other node has a source of this one. */
+  public ZoneAssignment(
+      ZoneConfig config,
+      int connections,
+      List<PoolSource> sources,
+      List<PoolSource> elsewhere,
+      ReceiverResolver receivers,
+      Shares shares,
+      Duration blocklistPause) {
+    this(config, connections, sources, elsewhere, receivers, shares, blocklistPause, Map.of());
+  }
 
   public ZoneAssignment {
+    owners = Map.copyOf(owners);
     sources = List.copyOf(sources);
     elsewhere = List.copyOf(elsewhere);
   }
@@ -37,7 +54,7 @@ public record ZoneAssignment(
   /** Returns the same assignment with other sources of this node. */
   public ZoneAssignment withSources(List<PoolSource> others) {
     return new ZoneAssignment(
-        config, connections, others, elsewhere, receivers, shares, blocklistPause);
+        config, connections, others, elsewhere, receivers, shares, blocklistPause, owners);
   }
 
   /** Returns this node's share of a connection limit; empty if the document has no such limit. */

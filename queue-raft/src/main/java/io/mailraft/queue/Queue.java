@@ -526,8 +526,8 @@ public final class Queue
   }
 
   @Override
-  public void limitDomain(LimitScope scope, int claims) {
-    claimReceivers.limit(scope, claims);
+  public void limitDomain(LimitScope scope, int claims, boolean sharedRate) {
+    claimReceivers.limit(scope, claims, sharedRate);
   }
 
   @Override

@@ -13,8 +13,12 @@ public interface QueueClaims extends QueueMessages {
    */
   void setZoneDemand(String zone, int claims);
 
-  /** Limits the claims of a domain. The limit is divided equally among the shards. */
-  void limitDomain(LimitScope scope, int claims);
+  /**
+   * Limits the claims of a domain. The limit is divided equally among the shards.
+   *
+   * @param sharedRate whether the claims wait for a rate of the whole cluster
+   */
+  void limitDomain(LimitScope scope, int claims, boolean sharedRate);
 
   /** Removes the limit on the claims of a domain. */
   void unlimitDomain(LimitScope scope);

@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * @param id the address, or the name of the node; see {@link #idOf}
  * @param name name in EHLO; if absent, the name of the node
- * @param weight share of the zone's connections relative to the other weights; 1 to 1,000
+ * @param weight share of the messages at each receiver, relative to the other weights; 1 to 1,000
  * @param warmUp daily limits while the source is new
  * @param publicAddress address that receivers see, if the source is behind NAT
  * @param proxy proxy that owns the address; empty if a node owns it

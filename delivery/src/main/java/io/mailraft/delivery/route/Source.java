@@ -23,9 +23,6 @@ public final class Source {
   private volatile String helo;
   private int weight;
 
-  /** Connections of the zone from this source, open or being opened. */
-  public int connections;
-
   /** Whether the zone's assignment no longer contains the source. */
   public boolean retired;
 

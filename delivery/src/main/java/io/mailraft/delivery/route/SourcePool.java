@@ -4,6 +4,7 @@ import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.SourceProxy;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.ZoneAssignment;
+import io.mailraft.runtime.flow.WeightedShares;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,23 +12,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 
-/**
- * Sources of one zone on this node. Selects the source of each connection. Guarded by the zone's
- * lock.
- *
- * <p>The selection is random by weight, among the sources that have less than their share of the
- * open connections. So connections match the weights at any time if there are many of them, and on
- * average if there is one.
- */
+/** Sources of one zone on this node, with their weights. Guarded by the zone's lock. */
 public final class SourcePool {
   private final String nodeHelo;
   private final DefaultSources defaults;
   private DefaultSources.Addresses ownAddresses;
   private List<Source> sources = List.of();
   private List<Source> elsewhere = List.of();
+  private Map<Source, Double> weights = Map.of();
+  private WeightedShares<Source> shares = new WeightedShares<>();
   private boolean ipv6First;
 
   /**
@@ -72,6 +67,15 @@ public final class SourcePool {
     }
     known.values().forEach(source -> source.retired = true);
     sources = List.copyOf(next);
+    Map<Source, Double> fresh = new LinkedHashMap<>();
+    sources.forEach(
+        source ->
+            fresh.put(
+                source, (double) source.weight() / plan.owners().getOrDefault(source.text(), 1)));
+    if (!fresh.equals(weights)) {
+      weights = fresh;
+      shares = new WeightedShares<>();
+    }
     elsewhere =
         plan.elsewhere().stream()
             .map(source -> Source.of(source, nodeHelo))
@@ -110,47 +114,22 @@ public final class SourcePool {
     return sources.stream().filter(source -> source.text().equals(text)).findFirst();
   }
 
-  /** Selects the source of the next connection among the usable ones. */
-  public Optional<Source> draw(Predicate<Source> usable) {
-    if (sources.size() == 1) {
-      return Optional.of(sources.getFirst()).filter(usable);
+  /**
+   * Returns the weights of the usable sources. If the zone prefers IPv6, these are IPv4 sources
+   * only if no other one is usable.
+   */
+  public Map<Source, Double> weights(Predicate<Source> usable) {
+    Map<Source, Double> some = new LinkedHashMap<>(weights);
+    some.keySet().removeIf(usable.negate());
+    if (ipv6First && !some.keySet().stream().allMatch(Source::ipv4Only)) {
+      some.keySet().removeIf(Source::ipv4Only);
     }
-    List<Source> fit = new ArrayList<>(sources.size());
-    for (Source source : sources) {
-      if (usable.test(source)) {
-        fit.add(source);
-      }
-    }
-    if (ipv6First && fit.stream().anyMatch(source -> !source.ipv4Only())) {
-      fit.removeIf(Source::ipv4Only);
-    }
-    if (fit.size() <= 1) {
-      return fit.stream().findFirst();
-    }
-    long weights = 0;
-    long connections = 1;
-    for (Source source : fit) {
-      weights += source.weight();
-      connections += source.connections;
-    }
-    long total = weights;
-    long all = connections;
-    List<Source> behind =
-        fit.stream().filter(source -> source.connections * total < all * source.weight()).toList();
-    // Never empty: the shares add up to one connection more than there are.
-    return Optional.of(byWeight(behind));
+    return some;
   }
 
-  private static Source byWeight(List<Source> some) {
-    long weights = some.stream().mapToLong(Source::weight).sum();
-    long at = ThreadLocalRandom.current().nextLong(weights);
-    for (Source source : some) {
-      at -= source.weight();
-      if (at < 0) {
-        return source;
-      }
-    }
-    throw new IllegalStateException("weights do not add up");
+  /** Returns the record of the messages of each source since the weights last changed. */
+  public WeightedShares<Source> shares() {
+    return shares;
   }
 
   /**

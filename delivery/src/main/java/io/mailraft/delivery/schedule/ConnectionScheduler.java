@@ -262,7 +262,6 @@ final class ConnectionScheduler {
   private Step open(Site site, SiteSource siteSource, ConnectionCharge charge) {
     boolean alone = siteSource.connections() == 0;
     connections++;
-    siteSource.source().connections++;
     siteSource.opening++;
     site.opening++;
     return new Step.Open(siteSource, charge, alone);
@@ -302,7 +301,6 @@ final class ConnectionScheduler {
   /** Called when a connection attempt has ended without a connection. */
   void onConnectFailed(SiteSource siteSource, ConnectionCharge charge) {
     connections--;
-    siteSource.source().connections--;
     siteSource.opening--;
     siteSource.site().opening--;
 
@@ -404,7 +402,6 @@ final class ConnectionScheduler {
     endIdle(pooled);
     setActivated(pooled, false);
     connections--;
-    siteSource.source().connections--;
     siteSource.connected--;
     site.connected--;
     site.encrypted -= pooled.connection().encrypted() ? 1 : 0;

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
@@ -191,7 +192,7 @@ final class DomainClaimLimiter {
   void onSlowLookup(DomainClaims domainClaims, long nowNanos) {
     if (domainClaims.limit.isEmpty() && slowLookupClaims < SLOW_LOOKUP_CLAIMS_MAX) {
       int claims = domainClaims.held();
-      limit(domainClaims, claims, false, nowNanos);
+      limit(domainClaims, claims, false, false, nowNanos);
       if (domainClaims.limit.isPresent()) {
         domainClaims.slowLookupClaims = claims;
         slowLookupClaims += claims;
@@ -261,7 +262,8 @@ final class DomainClaimLimiter {
    * caller removes the waiting claims.
    */
   void onNoConnectionShare(Site site, long nowNanos) {
-    site.domainClaims().forEach(domainClaims -> limit(domainClaims, 0, isLarge(site), nowNanos));
+    site.domainClaims()
+        .forEach(domainClaims -> limit(domainClaims, 0, isLarge(site), false, nowNanos));
   }
 
   /**
@@ -336,7 +338,7 @@ final class DomainClaimLimiter {
           && nowNanos - domainClaims.limitedNanos >= ZERO_LIMIT_NANOS) {
         free(domainClaims, nowNanos);
       } else if (domainClaims.held() > 0) {
-        limit(domainClaims, 0, isLarge(site), nowNanos);
+        limit(domainClaims, 0, isLarge(site), false, nowNanos);
         trim(site, domainClaims, surplus);
       }
     }
@@ -366,6 +368,17 @@ final class DomainClaimLimiter {
   }
 
   /**
+   * Returns whether the site lacks send permits, and all its rates are those of the whole cluster.
+   */
+  private static boolean waitsForSharedRate(Site site) {
+    return shortOfSends(site)
+        && site.siteSources().values().stream().anyMatch(one -> one.siteLimits.warmUp().isEmpty())
+        && site.binding().stream()
+            .filter(throttle -> throttle.rate().isPresent())
+            .allMatch(throttle -> throttle.per() != Throttle.Scope.SOURCE);
+  }
+
+  /**
    * Returns the number of claims that the site's own throttles allow within {@link #AHEAD_SECONDS}.
    */
   private static double usable(Site site) {
@@ -384,6 +397,7 @@ final class DomainClaimLimiter {
   private void updateLimit(Site site, boolean paused, long nowNanos, List<ActiveClaim> surplus) {
     site.limitsUpdatedNanos = Optional.of(nowNanos);
     double share = usable(site) / Math.max(1, site.domainClaims().size());
+    boolean sharedRate = waitsForSharedRate(site);
     boolean unthrottled = Double.isInfinite(share);
     for (DomainClaims domainClaims : site.domainClaims()) {
       double ahead =
@@ -395,7 +409,7 @@ final class DomainClaimLimiter {
                       2.0 * site.proven / site.domainClaims().size())
                   : share;
       int claims = Math.clamp((long) Math.ceil(ahead), 1, CLAIMS_MAX);
-      limit(domainClaims, domainClaims.inProgress() + claims, isLarge(site), nowNanos);
+      limit(domainClaims, domainClaims.inProgress() + claims, isLarge(site), sharedRate, nowNanos);
       trim(site, domainClaims, surplus);
     }
   }
@@ -405,7 +419,8 @@ final class DomainClaimLimiter {
    * for {@link #CALM_NANOS}. A domain stays without a limit if there is no memory for it, or if the
    * zone wants no claims.
    */
-  private void limit(DomainClaims domainClaims, int claims, boolean largeSite, long nowNanos) {
+  private void limit(
+      DomainClaims domainClaims, int claims, boolean largeSite, boolean sharedRate, long nowNanos) {
     forgetSlowLookup(domainClaims);
     if (domainClaims.limit.isEmpty()) {
       if (wanted.orElse(0) == 0 || !memory.reserve(domainClaims, largeSite)) {
@@ -422,15 +437,18 @@ final class DomainClaimLimiter {
       if (!lower) {
         domainClaims.lowerNanos = Optional.empty();
       }
-      if (before == claims
-          || (roughlyEqual(before, claims) && !(lower && hasStayedLower(domainClaims, nowNanos)))) {
+      if (sharedRate == domainClaims.sharedRate
+          && (before == claims
+              || (roughlyEqual(before, claims)
+                  && !(lower && hasStayedLower(domainClaims, nowNanos))))) {
         return;
       }
     }
     domainClaims.lowerNanos = Optional.empty();
     domainClaims.limit = Optional.of(claims);
+    domainClaims.sharedRate = sharedRate;
     changes++;
-    demand.limitDomain(zone, domainClaims.domain(), domainClaims.senderText(), claims);
+    demand.limitDomain(zone, domainClaims.domain(), domainClaims.senderText(), claims, sharedRate);
   }
 
   private static boolean hasStayedLower(DomainClaims domainClaims, long nowNanos) {

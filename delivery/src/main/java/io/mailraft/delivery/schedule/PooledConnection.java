@@ -28,6 +28,9 @@ final class PooledConnection implements ConnectionLimits.Holder {
   /** Transactions started. */
   int transactions;
 
+  /** Start of the last transaction, by the monotonic clock. */
+  long beganNanos;
+
   /** Recipient domain of the last transaction. */
   String lastDomain = "";
 

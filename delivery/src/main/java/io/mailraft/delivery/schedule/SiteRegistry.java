@@ -73,6 +73,7 @@ final class SiteRegistry {
   private final LongSupplier nanoClock;
   private final Map<SiteKey, Site> sites = new HashMap<>();
   private final SourceAffinity affinity;
+  private final SourceBalancer balancer;
   private final Set<Site> replaced = new HashSet<>();
 
   /** Meters by the key of a route, for as long as a site uses them. */
@@ -122,6 +123,7 @@ final class SiteRegistry {
     this.queues = queues;
     this.limits = limits;
     this.healthCache = healthCache;
+    this.balancer = new SourceBalancer(this, pool);
     this.affinity = new SourceAffinity(this, pool, queues);
   }
 
@@ -131,6 +133,10 @@ final class SiteRegistry {
 
   SourceAffinity affinity() {
     return affinity;
+  }
+
+  SourceBalancer balancer() {
+    return balancer;
   }
 
   Collection<Site> all() {
@@ -587,9 +593,10 @@ final class SiteRegistry {
 
   private Optional<SiteSource> choose(
       Site site, int connectionsMax, long nowNanos, Predicate<SiteSource> mayOpen) {
-    if (site.messages() <= site.taking()
+    int hanging = SourceBalancer.hangingAttempts(site, nowNanos);
+    if (site.messages() <= site.taking() - hanging
         || (site.connections() >= connectionsMax && site.busy() >= connectionsMax)
-        || site.unproven() >= Math.max(1, site.proven)
+        || site.unproven() - hanging >= Math.max(1, site.proven)
         || site.held(nowNanos).isPresent()) {
       return Optional.empty();
     }
@@ -599,20 +606,17 @@ final class SiteRegistry {
         return Optional.of(siteSource);
       }
     }
-    if (site.shared().messages() <= site.taking()) {
+    if (site.shared().messages() <= site.taking() - hanging) {
       return Optional.empty();
     }
-    return pool.draw(source -> mayOpen.test(siteSource(site, source)))
-        .map(source -> siteSource(site, source));
+    return balancer.forConnection(site, mayOpen, nowNanos);
   }
 
   /** Returns whether a source can have one more connection, apart from send permits. */
   private static boolean fits(SiteSource siteSource, long nowNanos) {
     return siteSource.usable(nowNanos)
-        && siteSource.connections() < siteSource.window().size()
-        && (siteSource.connections() == 0 || !siteSource.isOnTest(nowNanos))
-        && siteSource.full.isEmpty()
-        && (siteSource.connections() == 0 || nowNanos - siteSource.holdUntilNanos >= 0);
+        && siteSource.hasRoomForConnection(nowNanos)
+        && siteSource.full.isEmpty();
   }
 
   /**

@@ -28,6 +28,7 @@ final class SiteSource implements ConnectionLimits.Claimant {
   private final SourceHealth health;
   private final RefusalWitnesses witnesses;
   private final ConcurrencyWindow window = new ConcurrencyWindow();
+  private final TransactionTime transactionTime = new TransactionTime();
   private final ClaimQueue pinned = new ClaimQueue();
   private final ArrayDeque<PooledConnection> idle = new ArrayDeque<>();
   private final Set<ConnectionAttempt> attempts = new LinkedHashSet<>();
@@ -63,6 +64,12 @@ final class SiteSource implements ConnectionLimits.Claimant {
 
   /** Time from which a connection is kept open for future permits; empty if none came too late. */
   Optional<Long> readyNanos = Optional.empty();
+
+  /** End of the time in which other sources leave mail to this one; empty if none does. */
+  Optional<Long> awaitedUntilNanos = Optional.empty();
+
+  /** Start of the last connection attempt while the source had no other connection. */
+  long firstOpeningNanos;
 
   /** Whether a connection was ever opened. */
   boolean opened;
@@ -149,6 +156,16 @@ final class SiteSource implements ConnectionLimits.Claimant {
   /** Returns whether claims can be sent from this source, now or when a limit has room. */
   boolean usable(long nowNanos) {
     return !source.retired && !siteLimits.hasNoShare() && health.activePause(nowNanos).isEmpty();
+  }
+
+  TransactionTime transactionTime() {
+    return transactionTime;
+  }
+
+  /** Returns whether the site tolerates one more connection from this source. */
+  boolean hasRoomForConnection(long nowNanos) {
+    return connections() == 0
+        || (connections() < window.size() && nowNanos - holdUntilNanos >= 0 && !isOnTest(nowNanos));
   }
 
   /** Returns whether send permits are known to be unavailable. */

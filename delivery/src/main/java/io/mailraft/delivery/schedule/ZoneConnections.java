@@ -308,7 +308,7 @@ final class ZoneConnections {
   private int useIdle(Site site, long nowNanos) {
     int used = 0;
     int messages = site.messages();
-    for (SiteSource siteSource : site.siteSources().values()) {
+    for (SiteSource siteSource : sites.balancer().inTurn(site, nowNanos)) {
       while (used < messages && !siteSource.idle().isEmpty() && hasWork(siteSource, nowNanos)) {
         PooledConnection pooled = siteSource.idle().getLast();
         scheduler.activate(pooled);
@@ -338,11 +338,14 @@ final class ZoneConnections {
   }
 
   /**
-   * Returns whether the last messages are left to connections that will be open in a moment.
-   * Receivers distrust clients that connect and send nothing.
+   * Returns whether the mail is left to another source, or its last messages to connections that
+   * will be open in a moment. Receivers distrust clients that connect and send nothing.
    */
   private boolean leavesMail(PooledConnection pooled, long nowNanos) {
     Site site = pooled.site();
+    if (sites.balancer().leavesMail(pooled, nowNanos, at -> reviews.at(site, at))) {
+      return true;
+    }
     if (site.opening == 0
         || pooled.transactions == 0
         || site.route().fixed()
@@ -535,6 +538,12 @@ final class ZoneConnections {
     ConnectionProtection protection = protection(site);
     Opening opening = new Opening(siteSource, charge, protection);
     siteSource.opened = true;
+    if (alone) {
+      siteSource.firstOpeningNanos = System.nanoTime();
+      if (site.siteSources().size() > 1) {
+        reviews.at(site, siteSource.firstOpeningNanos + SourceBalancer.PATIENCE_NANOS);
+      }
+    }
     handovers.onWaiting(site, System.nanoTime());
     ConnectionAttempt attempt =
         new ConnectionAttempt(
@@ -662,7 +671,7 @@ final class ZoneConnections {
       long nowNanos,
       PendingOutcomes outcomes) {
     scheduler.onReady(pooled);
-    boolean hasAnswered = transactions.remove(pooled) != null;
+    boolean hasAnswered = endTransaction(pooled, nowNanos);
     SmtpConnection connection = pooled.connection();
     if (pooled.gone || connection.over()) {
       return () -> {};
@@ -753,8 +762,12 @@ final class ZoneConnections {
 
   private SmtpTransaction<ActiveClaim> begin(PooledConnection pooled, List<ActiveClaim> work) {
     boolean reused = pooled.transactions++ > 0;
-    handovers.onWaiting(pooled.site(), System.nanoTime());
-    pooled.site().onSent(work, System.nanoTime());
+    long now = System.nanoTime();
+    handovers.onWaiting(pooled.site(), now);
+    pooled.site().onSent(work, now);
+    sites.balancer().onSent(pooled.siteSource(), now);
+    pooled.siteSource().transactionTime().onBegin(now);
+    pooled.beganNanos = now;
     pooled.lastDomain = work.getFirst().claim().domain();
     SmtpTransaction<ActiveClaim> transaction =
         new SmtpTransaction<>(
@@ -766,6 +779,15 @@ final class ZoneConnections {
             reused);
     transactions.put(pooled, transaction);
     return transaction;
+  }
+
+  /** Returns whether the connection had a transaction. */
+  private boolean endTransaction(PooledConnection pooled, long nowNanos) {
+    boolean had = transactions.remove(pooled) != null;
+    if (had) {
+      pooled.siteSource().transactionTime().onEnd(pooled.beganNanos, nowNanos);
+    }
+    return had;
   }
 
   private void idle(PooledConnection pooled) {
@@ -1064,7 +1086,7 @@ final class ZoneConnections {
   void onClosed(PooledConnection pooled, long nowNanos, PendingOutcomes outcomes) {
     SiteSource siteSource = pooled.siteSource();
     scheduler.onClosed(pooled);
-    transactions.remove(pooled);
+    var _ = endTransaction(pooled, nowNanos);
     if (pooled.transactions == 0 && siteSource.readyNanos.isPresent()) {
       sites.delayReopen(siteSource, nowNanos);
     }

@@ -1,13 +1,17 @@
 package io.mailraft.delivery.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.WarmUp;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZonePool.Ipv6;
 import io.mailraft.config.zone.ZonePool.PoolHash;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
+import io.mailraft.delivery.SendPermits;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.Rig;
@@ -30,17 +34,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Selection of the source of a connection, and removal of sources. */
 class PoolTest {
   private static final String A = "127.0.0.11";
   private static final String B = "127.0.0.12";
+  private static final String C = "127.0.0.13";
 
   private final List<Received> received = new CopyOnWriteArrayList<>();
 
@@ -114,14 +126,145 @@ class PoolTest {
     }
   }
 
-  @Test
-  void connections_one_after_the_other_are_shared_by_weight_over_time() throws Exception {
+  private void assertShares(int messages) {
+    Map<String, Integer> sent = bySource();
+    Map.of(A, 3, B, 2, C, 1)
+        .forEach(
+            (source, weight) ->
+                assertThat(sent.getOrDefault(source, 0))
+                    .as("%s of %s", source, sent)
+                    .isCloseTo(messages * weight / 6, withinPercentage(10)));
+  }
+
+  /** Returns a script under which each final dot is answered after a time. */
+  private static SinkScript taking(Duration time) {
+    return point -> {
+      if (point.stage() == SessionStage.DOT) {
+        LockSupport.parkNanos(time.toNanos());
+      }
+      return SinkAction.PROCEED;
+    };
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20,1000,6", "1,1000,60", "20,1,300"})
+  void light_traffic_is_shared_by_weight(int connections, int perConnection, int openedMax)
+      throws Exception {
     try (SmtpSink sink = sink(SinkScript.OBEDIENT);
-        Rig rig = Rig.to(sink.port()).messagesMax(1).pool(A + "*3", B).start()) {
-      for (int i = 0; i < 200; i++) {
+        Rig rig =
+            Rig.to(sink.port())
+                .connections(connections)
+                .messagesMax(perConnection)
+                .pool(A + "*3", B + "*2", C)
+                .start()) {
+      for (int i = 0; i < 300; i++) {
         assertThat(rig.deliverOne()).isInstanceOf(Outcome.Delivered.class);
       }
-      assertThat(bySource().getOrDefault(A, 0)).isBetween(120, 180);
+      assertShares(300);
+      assertThat(sink.connections()).isLessThanOrEqualTo(openedMax);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2,true", "20,true", "20,false"})
+  void a_burst_is_shared_by_weight(int connections, boolean nextHop) throws Exception {
+    try (SmtpSink sink = sink(taking(Duration.ofMillis(10)));
+        Rig rig =
+            (nextHop
+                    ? Rig.to(sink.port())
+                    : new Rig.Setup(Rig.zone(Optional.empty(), sink.port(), 1)))
+                .connections(connections)
+                .pool(A + "*3", B + "*2", C)
+                .start()) {
+      for (int i = 0; i < 300; i++) {
+        rig.engine.offer(rig.message("a@[127.0.0.1]"));
+      }
+      assertThat(rig.await(300)).allMatch(Outcome.Delivered.class::isInstance);
+      assertShares(300);
+      assertThat(sink.connections()).isLessThan(60);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      value = SessionStage.class,
+      names = {"EHLO", "DOT"})
+  void the_others_take_over_from_a_source_that_hangs(SessionStage stage) throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    Set<Long> fromB = ConcurrentHashMap.newKeySet();
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.EHLO && point.argument().contains("-12.")) {
+            fromB.add(point.connection());
+          }
+          if (point.stage() == stage && fromB.contains(point.connection())) {
+            await(gate);
+          }
+          return SinkAction.PROCEED;
+        };
+    try (SmtpSink sink = sink(script);
+        Rig rig =
+            Rig.to(sink.port()).connections(6).timeout(Duration.ofHours(1)).pool(A, B).start()) {
+      for (int i = 0; i < 200; i++) {
+        rig.engine.offer(rig.message("a@to.example"));
+      }
+      assertThat(rig.await(195)).allMatch(Outcome.Delivered.class::isInstance);
+      assertThat(fromB).isNotEmpty();
+      gate.countDown();
+      assertThat(rig.await(5)).allMatch(Outcome.Delivered.class::isInstance);
+    }
+  }
+
+  /** Permits of a warm-up, which come two at a time, and only after a request. */
+  private static final class PermitsOnDemand implements SendPermits {
+    private final AtomicInteger left = new AtomicInteger();
+
+    @Override
+    public int take(List<String> counters, int most) {
+      return Math.min(most, left.getAndUpdate(before -> Math.max(0, before - most)));
+    }
+
+    @Override
+    public boolean ready(List<String> counters) {
+      return left.get() > 0;
+    }
+
+    @Override
+    public void await(List<String> counters, int sends, Runnable room) {
+      CompletableFuture.delayedExecutor(30, TimeUnit.MILLISECONDS)
+          .execute(
+              () -> {
+                left.set(2);
+                room.run();
+              });
+    }
+
+    @Override
+    public boolean spent(String warmUpCounter) {
+      return false;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 60})
+  void a_source_in_its_warm_up_gets_its_share(int atOnce) throws Exception {
+    WarmUp warmUp = new WarmUp(Optional.empty(), List.of(100), false, Optional.empty());
+    PoolSource warm = new PoolSource(A, Optional.empty(), 1, Optional.empty(), Optional.empty());
+    PoolSource cold = new PoolSource(B, Optional.empty(), 1, Optional.of(warmUp), Optional.empty());
+    try (SmtpSink sink = sink(SinkScript.OBEDIENT);
+        Rig rig =
+            Rig.to(sink.port())
+                .connections(4)
+                .throttling(new PermitsOnDemand())
+                .pool(warm, cold)
+                .start()) {
+      for (int sent = 0; sent < 60; sent += atOnce) {
+        for (int i = 0; i < atOnce; i++) {
+          rig.engine.offer(rig.message("a@to.example"));
+        }
+        assertThat(rig.await(atOnce)).allMatch(Outcome.Delivered.class::isInstance);
+      }
+      assertThat(bySource().getOrDefault(B, 0)).isBetween(24, 36);
     }
   }
 

@@ -8,12 +8,16 @@ import io.mailraft.config.zone.ZonePool.Ipv6;
 import io.mailraft.config.zone.ZonePool.PoolHash;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.runtime.flow.WeightedShares;
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class SourcePoolTest {
@@ -27,51 +31,56 @@ class SourcePoolTest {
     return new SourcePool(plan(ipv6, sources), "mx.example", OWN);
   }
 
-  private static Source draw(SourcePool pool) {
-    return pool.draw(source -> true).orElseThrow();
+  /** Returns the number of messages of each source, if the one that is owed most sends each. */
+  private static Map<String, Integer> send(
+      SourcePool pool, Predicate<Source> usable, IntFunction<String> receiver, int messages) {
+    Map<String, Integer> sent = new HashMap<>();
+    Map<Source, Double> weights = pool.weights(usable);
+    for (int i = 0; i < messages; i++) {
+      Source next =
+          Collections.max(
+                  pool.shares().owed(receiver.apply(i), weights).entrySet(),
+                  Map.Entry.comparingByValue())
+              .getKey();
+      pool.shares().count(receiver.apply(i), next, weights);
+      sent.merge(next.text(), 1, Integer::sum);
+    }
+    return sent;
   }
 
   @Test
-  void connections_that_are_open_together_are_shared_by_weight() {
+  void messages_are_shared_by_weight_at_one_receiver_and_over_many_small_ones() {
     SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1*3", "192.0.2.2");
-    for (int i = 0; i < 40; i++) {
-      draw(pool).connections++;
-    }
-    assertThat(pool.sources()).extracting(source -> source.connections).containsExactly(30, 10);
+    assertThat(send(pool, _ -> true, _ -> "large", 40)).containsEntry("192.0.2.1", 30);
+    assertThat(send(pool, _ -> true, i -> "small" + i, 4000)).containsEntry("192.0.2.1", 3000);
   }
 
   @Test
-  void connections_one_after_the_other_are_shared_by_weight_over_time() {
+  void a_source_that_was_not_usable_does_not_catch_up() {
     SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1*3", "192.0.2.2");
-    Map<String, Integer> drawn = new HashMap<>();
-    for (int i = 0; i < 10_000; i++) {
-      drawn.merge(draw(pool).text(), 1, Integer::sum);
-    }
-    assertThat((double) drawn.getOrDefault("192.0.2.1", 0)).isCloseTo(7500, within(300.0));
+    assertThat(send(pool, source -> source.text().endsWith("2"), _ -> "", 100))
+        .containsOnlyKeys("192.0.2.2");
+    assertThat(send(pool, _ -> true, _ -> "", 8)).containsEntry("192.0.2.1", 6);
+    assertThat(pool.weights(_ -> false)).isEmpty();
   }
 
   @Test
-  void only_usable_sources_are_drawn() {
-    SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1*1000", "192.0.2.2");
-    for (int i = 0; i < 100; i++) {
-      assertThat(pool.draw(source -> source.text().endsWith("2")).orElseThrow().text())
-          .isEqualTo("192.0.2.2");
+  void a_source_that_was_slow_catches_up_only_a_little() {
+    SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1", "192.0.2.2");
+    for (int i = 0; i < 1000; i++) {
+      pool.shares().count("", pool.sources().getFirst(), pool.weights(_ -> true));
     }
-    assertThat(pool.draw(source -> false)).isEmpty();
+    assertThat(send(pool, _ -> true, _ -> "", 200))
+        .containsEntry("192.0.2.2", 100 + WeightedShares.CREDIT_MAX);
   }
 
   @Test
   void ipv6_is_used_beside_first_or_never() {
     String[] both = {"192.0.2.1", "2001:db8::1"};
-    SourcePool auto = pool(Ipv6.AUTO, both);
     SourcePool prefer = pool(Ipv6.PREFER, both);
-    Map<Boolean, Integer> ipv4 = new HashMap<>();
-    for (int i = 0; i < 1000; i++) {
-      ipv4.merge(draw(auto).ipv4Only(), 1, Integer::sum);
-      assertThat(draw(prefer).ipv4Only()).isFalse();
-    }
-    assertThat(ipv4.getOrDefault(true, 0)).isBetween(400, 600);
-    assertThat(prefer.draw(Source::ipv4Only).orElseThrow().ipv4Only()).isTrue();
+    assertThat(pool(Ipv6.AUTO, both).weights(_ -> true)).hasSize(2);
+    assertThat(prefer.weights(_ -> true).keySet()).singleElement().matches(Source::ipv6Only);
+    assertThat(prefer.weights(Source::ipv4Only).keySet()).singleElement().matches(Source::ipv4Only);
     assertThat(pool(Ipv6.NEVER, both).sources())
         .extracting(Source::text)
         .containsExactly("192.0.2.1");

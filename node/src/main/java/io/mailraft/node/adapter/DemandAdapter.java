@@ -111,8 +111,9 @@ public final class DemandAdapter implements SendPermits, ClaimDemandListener {
   }
 
   @Override
-  public void limitDomain(String zone, String domain, String sender, int claims) {
-    queue.limitDomain(new LimitScope(zone, domain, sender), claims);
+  public void limitDomain(
+      String zone, String domain, String sender, int claims, boolean sharedRate) {
+    queue.limitDomain(new LimitScope(zone, domain, sender), claims, sharedRate);
   }
 
   @Override

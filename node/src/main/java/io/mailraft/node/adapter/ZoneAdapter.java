@@ -119,7 +119,8 @@ public final class ZoneAdapter implements Queue.Host {
                 ReceiverProfiles.of(RuleVersions.common(queue.cluster().nodes().values())),
                 RefusalAdapter.actions(assignment, self)),
         assignment.part()::applyAsInt,
-        assignment.settings().blocklistPause());
+        assignment.settings().blocklistPause(),
+        assignment.assignments().senders(zone.name()));
   }
 
   /** In a zone without a limit, the shares express only the weights of the nodes. */

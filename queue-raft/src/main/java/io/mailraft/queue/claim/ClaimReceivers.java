@@ -16,7 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class ClaimReceivers implements AutoCloseable {
   private final List<ClaimReceiver> receivers = new CopyOnWriteArrayList<>();
   private final Map<String, Integer> demands = new HashMap<>();
-  private final Map<LimitScope, Integer> limits = new HashMap<>();
+  private final Map<LimitScope, DomainLimit> limits = new HashMap<>();
   private volatile Optional<NodeLease.Lease> lease = Optional.empty();
 
   /** Adds the receiver of the next shard. */
@@ -24,7 +24,7 @@ public final class ClaimReceivers implements AutoCloseable {
     synchronized (this) {
       receivers.add(receiver);
       demands.forEach(this::divideDemand);
-      limits.forEach(this::divideLimit);
+      limits.values().forEach(this::divideLimit);
     }
     Optional<NodeLease.Lease> given;
     do {
@@ -46,9 +46,10 @@ public final class ClaimReceivers implements AutoCloseable {
   }
 
   /** Limits the claims of a domain. */
-  public synchronized void limit(LimitScope limited, int claims) {
-    limits.put(limited, claims);
-    divideLimit(limited, claims);
+  public synchronized void limit(LimitScope limited, int claims, boolean sharedRate) {
+    DomainLimit limit = limited.limit().setClaims(claims).setSharedRate(sharedRate).build();
+    limits.put(limited, limit);
+    divideLimit(limit);
   }
 
   /** Removes the limit on the claims of a domain. */
@@ -62,8 +63,9 @@ public final class ClaimReceivers implements AutoCloseable {
     receivers.forEach(receiver -> receiver.setDemand(zone, perShard));
   }
 
-  private void divideLimit(LimitScope domain, int claims) {
-    setLimit(domain.limit().setClaims(Math.ceilDiv(claims, receivers.size())).build());
+  private void divideLimit(DomainLimit limit) {
+    setLimit(
+        limit.toBuilder().setClaims(Math.ceilDiv(limit.getClaims(), receivers.size())).build());
   }
 
   private void setLimit(DomainLimit limit) {

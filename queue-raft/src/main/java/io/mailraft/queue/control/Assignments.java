@@ -46,6 +46,7 @@ public final class Assignments {
   /** Result of {@link #spareNodes}, by zone. */
   private final Map<String, List<String>> spareNodes = new HashMap<>();
 
+  private final Map<String, Map<String, NodeWeight>> nodeWeights = new HashMap<>();
   private final long turn;
 
   /**
@@ -56,6 +57,14 @@ public final class Assignments {
    * @param connections share of the connections of the zone, at least 0
    */
   public record Share(String node, List<PoolSource> sources, int connections) {}
+
+  /**
+   * Part of a node in the mail of a zone.
+   *
+   * @param weight sum of the weights of its sources, above 0
+   * @param connections share of the connections of the zone, at least 1
+   */
+  public record NodeWeight(double weight, int connections) {}
 
   private record Candidate(NodeRecord record, List<PoolSource> sources, double weight) {
     String node() {
@@ -80,6 +89,7 @@ public final class Assignments {
           List<Share> shares =
               suspended.contains(name) ? List.of() : split(zone, candidates(zone, view));
           zones.put(name, shares);
+          addNodeWeights(name);
           if (shares.isEmpty() && !suspended.contains(name)) {
             Set<String> causes = suspendedSources(zone, view, poolSources);
             if (!causes.isEmpty()) {
@@ -150,6 +160,42 @@ public final class Assignments {
     return share.sources().isEmpty()
         ? view.node(share.node()).stream().flatMap(node -> ownSources(node.addresses())).toList()
         : share.sources().stream().map(PoolSource::id).toList();
+  }
+
+  /** Returns the number of nodes that send from each source of a zone's pool, by its id. */
+  public Map<String, Integer> senders(String zone) {
+    return zones.getOrDefault(zone, List.of()).stream()
+        .filter(share -> share.connections() > 0)
+        .flatMap(share -> share.sources().stream())
+        .collect(Collectors.toMap(PoolSource::id, _ -> 1, Integer::sum));
+  }
+
+  /**
+   * Returns the weights of the nodes by zone and node name. A zone is left out if its nodes have
+   * the same sources, or if it has no pool. It has no weights while no node serves it.
+   */
+  public Map<String, Map<String, NodeWeight>> nodeWeights() {
+    return Collections.unmodifiableMap(nodeWeights);
+  }
+
+  private void addNodeWeights(String zone) {
+    List<Share> serving =
+        zones.getOrDefault(zone, List.of()).stream()
+            .filter(share -> share.connections() > 0)
+            .toList();
+    if (serving.stream().map(Share::sources).distinct().count() != 1) {
+      Map<String, Integer> senders = senders(zone);
+      Map<String, NodeWeight> weights = new HashMap<>();
+      for (Share share : serving) {
+        double weight =
+            share.sources().stream()
+                .mapToDouble(
+                    source -> (double) source.weight() / senders.getOrDefault(source.id(), 1))
+                .sum();
+        weights.put(share.node(), new NodeWeight(weight, share.connections()));
+      }
+      nodeWeights.put(zone, Map.copyOf(weights));
+    }
   }
 
   /** Computes the assignments for a state of the control group. */

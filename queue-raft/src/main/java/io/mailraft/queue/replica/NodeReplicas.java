@@ -220,6 +220,7 @@ public final class NodeReplicas implements AutoCloseable {
                 reports.unreachedZones(
                     node, document.get().orElse(ClusterDocumentSettings.NONE).zones().keySet()),
             this::weight,
+            () -> assignments.current().map(NodeAssignment::assignments),
             parentTasks);
     members = members(settings);
     warnOfIgnoredAddresses(settings, members.addresses());

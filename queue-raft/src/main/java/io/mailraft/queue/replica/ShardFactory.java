@@ -1,6 +1,7 @@
 package io.mailraft.queue.replica;
 
 import io.mailraft.config.document.CurrentSettings;
+import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueSettings;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 
@@ -32,6 +34,7 @@ import java.util.stream.IntStream;
  * @param number returns the number of shards, which share the space for timelines and lanes
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach
  * @param weights returns the weight of the account with an id
+ * @param assignments returns the assignment of zones to nodes
  * @param tasks runs the tasks of the leaders
  */
 public record ShardFactory(
@@ -44,6 +47,7 @@ public record ShardFactory(
     IntSupplier number,
     Function<String, Set<String>> unreachedZones,
     ToIntFunction<String> weights,
+    Supplier<Optional<Assignments>> assignments,
     PeriodicTasks tasks) {
   private static final String GROUP = "shard-";
 
@@ -60,6 +64,7 @@ public record ShardFactory(
         () -> 1,
         node -> Set.of(),
         account -> 1,
+        Optional::empty,
         new PeriodicTasks());
   }
 
@@ -92,6 +97,7 @@ public record ShardFactory(
                     / number.getAsInt(),
             unreachedZones,
             weights,
+            assignments,
             number),
         clock,
         control,

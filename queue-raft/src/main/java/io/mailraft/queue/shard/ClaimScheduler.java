@@ -6,6 +6,7 @@ import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimOutbox;
@@ -178,6 +179,18 @@ final class ClaimScheduler implements ShardEvents {
     lock.lock();
     try {
       nodes.setPreferred(preferred);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Sets the weights of the nodes by zone and node number. Called periodically. */
+  void followWeights(Map<String, Map<Integer, Assignments.NodeWeight>> weights) {
+    lock.lock();
+    try {
+      if (nodes.setWeights(weights)) {
+        rotation.unparkAll();
+      }
     } finally {
       lock.unlock();
     }
@@ -393,7 +406,7 @@ final class ClaimScheduler implements ShardEvents {
       if (leaves(group, lane)) {
         continue;
       }
-      Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
+      Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nextNode(lane);
       if (candidate.isEmpty()) {
         rotation.park(group);
       } else {
@@ -430,11 +443,11 @@ final class ClaimScheduler implements ShardEvents {
       if (leaves(zone.open, lane)) {
         continue;
       }
-      Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
+      Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nextNode(lane);
       if (candidate.isPresent()) {
         planned += selectFrom(zone.open, lane, candidate.get(), limit - planned, plans);
         misses = 0;
-      } else if (nodes.noLimits()) {
+      } else if (nodes.noLimits() && !nodes.hasWeights(lane)) {
         // No node has room for the zone, so none of its lanes can continue.
         break;
       } else {
@@ -466,20 +479,26 @@ final class ClaimScheduler implements ShardEvents {
     List<DeliveryId> read = cursors.end(reading, delivery -> !isProposedOrReassigned(delivery));
     // The room of the node may have shrunk during the read.
     int room = nodes.mayClaim(to.getKey()) ? Math.max(0, nodeClaims.room(lane)) : 0;
-    List<DeliveryId> picked = read.subList(0, Math.min(room, read.size()));
-    read.subList(picked.size(), read.size()).forEach(delivery -> cursors.requeue(lane, delivery));
-    rotation.onTurn(group, lane, picked.size());
-    if (!reading.more() && picked.size() == read.size()) {
+    int picked = 0;
+    for (DeliveryId delivery : read.subList(0, Math.min(room, read.size()))) {
+      Optional<Map.Entry<Integer, NodeClaims>> next =
+          nodes.hasWeights(lane) ? nodes.nextNode(lane) : Optional.of(to);
+      if (next.isEmpty()) {
+        break;
+      }
+      Map.Entry<Integer, NodeClaims> node = next.get();
+      if (hasFailed(delivery, node.getKey())) {
+        node = nodes.nextNode(lane, Set.of(node.getKey())).orElse(node);
+      }
+      propose(plans, node.getKey(), node.getValue(), lane, delivery);
+      picked++;
+    }
+    read.subList(picked, read.size()).forEach(delivery -> cursors.requeue(lane, delivery));
+    rotation.onTurn(group, lane, picked);
+    if (!reading.more() && picked == read.size()) {
       rotation.leave(lane);
     }
-    for (DeliveryId delivery : picked) {
-      Map.Entry<Integer, NodeClaims> node =
-          hasFailed(delivery, to.getKey())
-              ? nodes.nodeWithMostRoom(lane, Set.of(to.getKey())).orElse(to)
-              : to;
-      propose(plans, node.getKey(), node.getValue(), lane, delivery);
-    }
-    return picked.size();
+    return picked;
   }
 
   /** Returns whether a node was the last one that has tried a delivery. */
@@ -552,7 +571,7 @@ final class ClaimScheduler implements ShardEvents {
         || suspensions.isSuspended(lane)) {
       return false;
     }
-    Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nodeWithMostRoom(lane);
+    Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nextNode(lane);
     candidate.ifPresent(
         entry -> {
           propose(plans, entry.getKey(), entry.getValue(), lane, delivery);
@@ -577,6 +596,7 @@ final class ClaimScheduler implements ShardEvents {
             node, n -> ClaimDeliveries.newBuilder().setNode(n).setEpoch(nodeClaims.epoch))
         .addDeliveries(owner.ref(delivery));
     nodeClaims.addClaims(lane, 1);
+    nodes.countShare(node, lane);
   }
 
   /**

@@ -1,16 +1,21 @@
 package io.mailraft.queue.shard;
 
+import com.google.common.collect.Maps;
+import io.mailraft.queue.control.Assignments.NodeWeight;
 import io.mailraft.queue.shard.claim.ClaimSession;
 import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.NodeClaims;
 import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.flow.WeightedShares;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -26,6 +31,20 @@ final class NodeClaimsTable implements Reassignments.Nodes {
    */
   private static final double PREFERRED_WEIGHT = 4.0 / 3;
 
+  /** Deliveries by which a node must be ahead of another one before it gets fewer claims. */
+  private static final int LEAD_MAX = 4;
+
+  /** Claims of a domain for each connection, with which a node that is ahead stays busy. */
+  private static final int CLAIMS_PER_CONNECTION = 2;
+
+  /** Weights of the nodes of a zone, and their claims for each domain. */
+  private record Pool(Map<Integer, NodeWeight> nodes, WeightedShares<Integer> shares) {
+    Map<Integer, Double> weights() {
+      return Maps.transformValues(nodes, NodeWeight::weight);
+    }
+  }
+
+  private final Map<String, Pool> pools = new HashMap<>();
   private final int self;
   private final Map<Integer, NodeClaims> nodeClaims = new HashMap<>();
   private final Map<Integer, ShardStateMachine.Fence> fences = new HashMap<>();
@@ -94,9 +113,87 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     return changed;
   }
 
-  /** Sets the nodes whose room counts more in {@link #nodeWithMostRoom}. */
+  /** Sets the nodes whose room counts more in {@link #nextNode}. */
   void setPreferred(Set<Integer> next) {
     preferred = next;
+  }
+
+  /**
+   * Sets the weights of the nodes by zone. A zone that no node serves keeps its last weights,
+   * because its claims can resume before the next call.
+   *
+   * @return whether former weights have changed
+   */
+  boolean setWeights(Map<String, Map<Integer, NodeWeight>> next) {
+    boolean changed =
+        pools
+            .entrySet()
+            .removeIf(
+                pool -> {
+                  Map<Integer, NodeWeight> fresh = next.get(pool.getKey());
+                  return fresh == null
+                      || (!fresh.isEmpty() && !fresh.equals(pool.getValue().nodes()));
+                });
+    next.forEach(
+        (zone, weights) -> {
+          if (!weights.isEmpty()) {
+            pools.computeIfAbsent(zone, _ -> new Pool(weights, new WeightedShares<>()));
+          }
+        });
+    return changed;
+  }
+
+  /** Returns whether the claims of a lane are divided by the weights of the nodes. */
+  boolean hasWeights(Lane lane) {
+    return pools.containsKey(lane.zone());
+  }
+
+  /**
+   * Returns the deliveries that are owed to each node that takes claims of a lane; empty if its
+   * zone has no weights.
+   */
+  private Map<Integer, Double> owed(Lane lane) {
+    Pool pool = pools.get(lane.zone());
+    if (pool == null) {
+      return Map.of();
+    }
+    Map<Integer, Double> owed = pool.shares().owed(lane.domain(), pool.weights());
+    owed.keySet()
+        .removeIf(
+            node -> !nodeClaims.containsKey(node) || !isCandidate(Map.entry(node, of(node)), lane));
+    return owed;
+  }
+
+  /** Counts a claim for the share of its node. */
+  void countShare(int node, Lane lane) {
+    Pool pool = pools.get(lane.zone());
+    if (pool != null) {
+      pool.shares().count(lane.domain(), node, pool.weights());
+    }
+  }
+
+  /**
+   * Returns the room of a node for a lane. A node that is ahead of its share gets only what keeps
+   * its connections busy. It gets nothing if a node that is behind waits for a rate that they
+   * share.
+   */
+  private int roomWithinShare(int node, Lane lane, Map<Integer, Double> owed) {
+    int room = of(node).room(lane);
+    Double own = owed.get(node);
+    Pool pool = pools.get(lane.zone());
+    if (own == null || pool == null || lane.flow().priority() == Priority.HIGH) {
+      return room;
+    }
+    int busy = CLAIMS_PER_CONNECTION * Objects.requireNonNull(pool.nodes().get(node)).connections();
+    for (Map.Entry<Integer, Double> other : owed.entrySet()) {
+      if (other.getValue() - own > LEAD_MAX) {
+        if (of(other.getKey()).waitsForSharedRate(lane)) {
+          return 0;
+        }
+        room = Math.min(room, busy - of(node).held(lane));
+      }
+    }
+    return room;
   }
 
   private boolean isAvoided(int node, Lane lane) {
@@ -129,21 +226,24 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     return of(node).room(lane);
   }
 
-  /** Returns the node with the most room for a lane; empty if no node has room. */
-  Optional<Map.Entry<Integer, NodeClaims>> nodeWithMostRoom(Lane lane) {
-    return nodeWithMostRoom(lane, Set.of());
+  /** Returns the node for the next claim of a lane; empty if no node has room. */
+  Optional<Map.Entry<Integer, NodeClaims>> nextNode(Lane lane) {
+    return nextNode(lane, Set.of());
   }
 
   /**
-   * Returns the node with the most room for a lane that is not excluded. Room is relative, so that
-   * nodes get mail in proportion to their demand.
+   * Returns the node that is furthest behind its share, or else has the most room for a lane. Room
+   * is relative, so that nodes get mail in proportion to their demand.
    */
-  Optional<Map.Entry<Integer, NodeClaims>> nodeWithMostRoom(Lane lane, Set<Integer> excluded) {
+  Optional<Map.Entry<Integer, NodeClaims>> nextNode(Lane lane, Set<Integer> excluded) {
+    Map<Integer, Double> owed = owed(lane);
     return nodeClaims.entrySet().stream()
         .filter(entry -> !excluded.contains(entry.getKey()) && isCandidate(entry, lane))
-        .filter(entry -> entry.getValue().room(lane) > 0)
+        .filter(entry -> roomWithinShare(entry.getKey(), lane, owed) > 0)
         .max(
             Comparator.<Map.Entry<Integer, NodeClaims>>comparingDouble(
+                    entry -> owed.getOrDefault(entry.getKey(), 0.0))
+                .thenComparingDouble(
                     entry ->
                         entry.getValue().freePart(lane)
                             * (preferred.contains(entry.getKey()) ? PREFERRED_WEIGHT : 1))
@@ -152,10 +252,15 @@ final class NodeClaimsTable implements Reassignments.Nodes {
 
   @Override
   public OptionalInt otherNode(Lane lane, Set<Integer> excluded) {
+    Map<Integer, Double> owed = owed(lane);
     return nodeClaims.entrySet().stream()
         .filter(entry -> !excluded.contains(entry.getKey()))
         .filter(entry -> isCandidate(entry, lane))
-        .max(Comparator.comparingInt(entry -> entry.getValue().room(lane)))
+        .max(
+            Comparator.<Map.Entry<Integer, NodeClaims>, Boolean>comparing(
+                    entry -> entry.getValue().room(lane) > 0)
+                .thenComparingDouble(entry -> owed.getOrDefault(entry.getKey(), 0.0))
+                .thenComparingInt(entry -> entry.getValue().room(lane)))
         .map(entry -> OptionalInt.of(entry.getKey()))
         .orElse(OptionalInt.empty());
   }

@@ -16,6 +16,7 @@ import io.mailraft.api.log.ReturnClaims;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.MessageId;
@@ -422,8 +423,25 @@ final class ShardLeader implements AutoCloseable {
                     node -> settings.unreachedZones().apply(node.name()),
                     (one, _) -> one)));
     scheduler.preferNodes(preferredNodes());
+    scheduler.followWeights(nodeWeights());
     releaseDue();
     reroute();
+  }
+
+  /** Returns the weights of the nodes by zone and node number. */
+  private Map<String, Map<Integer, Assignments.NodeWeight>> nodeWeights() {
+    Map<String, Map<Integer, Assignments.NodeWeight>> all = new HashMap<>();
+    ClusterState state = control.get();
+    for (var zone :
+        settings.assignments().get().map(Assignments::nodeWeights).orElse(Map.of()).entrySet()) {
+      Map<Integer, Assignments.NodeWeight> byNumber = new HashMap<>();
+      zone.getValue()
+          .forEach(
+              (name, weight) ->
+                  state.node(name).ifPresent(node -> byNumber.put(node.number(), weight)));
+      all.put(zone.getKey(), byNumber);
+    }
+    return all;
   }
 
   /**

@@ -3,6 +3,7 @@ package io.mailraft.queue.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.mailraft.api.link.DomainLimit;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.DeliveryRef;
 import io.mailraft.api.log.Entry;
@@ -14,6 +15,7 @@ import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RerouteDeliveries;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.queue.control.Assignments.NodeWeight;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
@@ -37,6 +39,7 @@ import org.junit.jupiter.api.Test;
 
 class ClaimSchedulerTest {
   private static final int NODE = 1;
+  private static final int LIGHT = 2;
   private static final long EPOCH = 7;
 
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
@@ -124,11 +127,15 @@ class ClaimSchedulerTest {
   }
 
   private void outcome(DeliveryRef ref, OutcomeKind kind) {
+    outcome(NODE, ref, kind);
+  }
+
+  private void outcome(int node, DeliveryRef ref, OutcomeKind kind) {
     apply(
         Record.newBuilder()
             .setOutcomes(
                 Outcomes.newBuilder()
-                    .setNode(NODE)
+                    .setNode(node)
                     .setEpoch(EPOCH)
                     .addOutcomes(
                         Outcome.newBuilder()
@@ -387,5 +394,71 @@ class ClaimSchedulerTest {
       }
     }
     assertThat(chosen).containsExactly(replica, replica, replica, replica, replica, NODE);
+  }
+
+  /** Adds a second node with a third of the weight of the first one. */
+  private void addLightNode() {
+    apply(
+        Record.newBuilder()
+            .setFence(FenceNode.newBuilder().setNode(LIGHT).setEpoch(EPOCH).setLive(true)));
+    want(64);
+    scheduler.attach(LIGHT, EPOCH, Map.of("default", 64), List.of(), session);
+    scheduler.followWeights(
+        Map.of("default", Map.of(NODE, new NodeWeight(3, 15), LIGHT, new NodeWeight(1, 5))));
+  }
+
+  private long claimsOf(int node, String domain) {
+    return stateMachine.claims().values().stream()
+        .filter(owner -> owner.node() == node && owner.lane().domain().equals(domain))
+        .count();
+  }
+
+  @Test
+  void nodes_get_the_mail_of_each_domain_by_the_weights_of_their_sources() {
+    addLightNode();
+    for (int i = 0; i < 20; i++) {
+      for (String domain : List.of("a.example", "b.example")) {
+        StoreMessage message = message(domain);
+        applyWith(message, scheduler.planForNewMessages(List.of(message)));
+      }
+    }
+    assertThat(List.of(claimsOf(LIGHT, "a.example"), claimsOf(LIGHT, "b.example")))
+        .containsOnly(5L);
+  }
+
+  @Test
+  void a_node_that_is_ahead_stays_busy_unless_the_nodes_wait_for_the_same_rate() {
+    addLightNode();
+    for (int i = 0; i < 200; i++) {
+      store("a.example");
+    }
+    claimOnce();
+    assertThat(claimsOf(NODE, "a.example")).isEqualTo(64);
+    assertThat(claimsOf(LIGHT, "a.example")).isBetween(21L, 24L);
+    // The first node makes no progress.
+    for (int round = 0; round < 2; round++) {
+      deliverAllOfLightNode();
+      claimOnce();
+      assertThat(claimsOf(LIGHT, "a.example")).isEqualTo(10);
+    }
+    DomainLimit.Builder limit =
+        DomainLimit.newBuilder().setZone("default").setDomain("a.example").setClaims(64);
+    scheduler.credit(
+        NODE, EPOCH, Map.of("default", 64), List.of(limit.setSharedRate(true).build()));
+    deliverAllOfLightNode();
+    assertThat(claimOnce()).isEmpty();
+    scheduler.credit(
+        NODE, EPOCH, Map.of("default", 64), List.of(limit.setSharedRate(false).build()));
+    assertThat(claimOnce()).hasSize(10);
+  }
+
+  private void deliverAllOfLightNode() {
+    Map.copyOf(stateMachine.claims())
+        .forEach(
+            (delivery, owner) -> {
+              if (owner.node() == LIGHT) {
+                outcome(LIGHT, owner.ref(delivery), OutcomeKind.DELIVERED);
+              }
+            });
   }
 }

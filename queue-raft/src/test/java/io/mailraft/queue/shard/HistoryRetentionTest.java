@@ -77,6 +77,7 @@ class HistoryRetentionTest {
             () -> Long.MAX_VALUE,
             node -> Set.of(),
             account -> 1,
+            Optional::empty,
             () -> 1));
   }
 

@@ -135,6 +135,7 @@ class LaneMemoryTest {
             },
             node -> Set.of(),
             account -> 1,
+            Optional::empty,
             () -> 1);
     ClusterState control = new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0));
     try (ShardLeader leader =

@@ -26,6 +26,7 @@ public final class TestShardSettings {
         () -> Long.MAX_VALUE,
         node -> Set.of(),
         _ -> 1,
+        Optional::empty,
         () -> 1);
   }
 }

@@ -1,6 +1,7 @@
 package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
@@ -93,6 +94,9 @@ class ZoneSourcesTest {
       cold: { %1$s, pool: [ { address: 127.0.0.18, warmup: { start: %7$s, perDay: [3, 3] } } ] }
       node: { %1$s, pool: [ { node: n3, name: n3.example } ] }
       shrinks: { %1$s, pool: [ { address: 127.0.0.12 }%9$s ] }
+      weighted: { %1$s, pool: [ { address: 127.0.0.11, weight: 2 }, { address: 127.0.0.12, weight: 2 }, { address: 127.0.0.14, weight: 1 }, { address: 127.0.0.17, weight: 1 } ] }
+    receivers:
+      limited.example: { rate: 40/second }
     """
         .formatted(
             to,
@@ -156,6 +160,39 @@ class ZoneSourcesTest {
                     .count()
                 == 6);
     assertThat(blocklistSink.arrived("listed.example")).isEqualTo(90);
+  }
+
+  private static void assertShares(String domain, long messages) {
+    Map<String, Long> sources = sink.sources(domain);
+    Map.of("127.0.0.11", 2, "127.0.0.12", 2, "127.0.0.14", 1, "127.0.0.17", 1)
+        .forEach(
+            (source, weight) ->
+                assertThat(sources.getOrDefault(source, 0L))
+                    .as("%s of %s", source, sources)
+                    .isCloseTo(messages * weight / 6, withinPercentage(10)));
+  }
+
+  @Test
+  void light_traffic_is_shared_by_weight_between_all_nodes() throws Exception {
+    sink.script(SinkScript.OBEDIENT);
+    for (int sent = 1; sent <= 120; sent++) {
+      run.queue("light.example", 1, zone("weighted"));
+      awaitArrived("light.example", sent);
+    }
+    assertShares("light.example", 120);
+  }
+
+  @Test
+  void a_backlog_under_a_rate_limit_is_shared_by_weight_between_all_nodes() throws Exception {
+    sink.script(SinkScript.OBEDIENT);
+    NodeProcess first = run.cluster.nodes().getFirst();
+    CommandResult.expect(0, first, "suspend", "--zone", "weighted", "--reason", "test");
+    for (int n = 0; n < 300; n++) {
+      run.queue("limited.example", 1, zone("weighted"));
+    }
+    CommandResult.expect(0, first, "resume", "--zone", "weighted", "--reason", "test");
+    awaitArrived("limited.example", 300);
+    assertShares("limited.example", 300);
   }
 
   @Test

@@ -56,6 +56,9 @@ public final class DomainClaims {
   /** Bytes that the domain has in the {@link LimitedDomainMemory}. */
   int reservedBytes;
 
+  /** Whether the limit was reported as that of a rate of the whole cluster. */
+  public boolean sharedRate;
+
   /** Time at which the domain was limited. */
   public long limitedNanos;
 

@@ -151,8 +151,9 @@ public final class Feeder implements ClaimDemandListener, OutcomeSink, AutoClose
   }
 
   @Override
-  public synchronized void limitDomain(String name, String domain, String sender, int claims) {
-    recordedDemand.limitDomain(name, domain, sender, claims);
+  public synchronized void limitDomain(
+      String name, String domain, String sender, int claims, boolean sharedRate) {
+    recordedDemand.limitDomain(name, domain, sender, claims, sharedRate);
     Zone zone = zone(name);
     Lane lane = lane(zone, domain);
     zone.held -= lane.limit.isEmpty() ? lane.held : 0;

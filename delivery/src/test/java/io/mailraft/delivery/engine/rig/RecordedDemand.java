@@ -20,7 +20,8 @@ public final class RecordedDemand implements ClaimDemandListener {
   }
 
   @Override
-  public synchronized void limitDomain(String zone, String name, String sender, int claims) {
+  public synchronized void limitDomain(
+      String zone, String name, String sender, int claims, boolean sharedRate) {
     String domain = scope(name, sender);
     if (claims < 0) {
       throw new IllegalArgumentException(domain + ": " + claims);

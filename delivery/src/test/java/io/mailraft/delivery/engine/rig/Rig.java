@@ -461,10 +461,7 @@ public final class Rig implements AutoCloseable {
         zone.throttle());
   }
 
-  /**
-   * Returns a source that is selected before the others of its pool. The selection is random, so
-   * the highest weight of a cluster document would fail one test in a thousand.
-   */
+  /** Returns a source that is selected before the others of its pool, however much it sends. */
   public static String preferred(String address) {
     return address + "*" + Integer.MAX_VALUE;
   }

@@ -4,9 +4,11 @@ import io.mailraft.api.link.DomainLimit;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.runtime.flow.Priority;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Claims of one node, as seen by the leader of a shard: its session, the claims that it requests,
@@ -29,6 +31,9 @@ public final class NodeClaims {
 
   private Map<String, Integer> wanted = Map.of();
   private final Map<LimitScope, Integer> limits = new HashMap<>();
+
+  /** Limited scopes whose claims wait for a rate of the whole cluster. */
+  private final Set<LimitScope> sharedRates = new HashSet<>();
 
   /** Number of claims by scope. That of a domain is without the claims of senders with a limit. */
   private final Map<LimitScope, Integer> held = new HashMap<>();
@@ -63,6 +68,11 @@ public final class NodeClaims {
   public void updateLimits(List<DomainLimit> changes) {
     for (DomainLimit change : changes) {
       LimitScope scope = LimitScope.of(change);
+      if (change.getSharedRate()) {
+        sharedRates.add(scope);
+      } else {
+        sharedRates.remove(scope);
+      }
       if (change.getFree()) {
         free(scope);
       } else if (limits.put(scope, change.getClaims()) == null) {
@@ -81,6 +91,7 @@ public final class NodeClaims {
 
   public void clearLimits() {
     List.copyOf(limits.keySet()).forEach(this::free);
+    sharedRates.clear();
   }
 
   /**
@@ -94,6 +105,18 @@ public final class NodeClaims {
       return Optional.of(LimitScope.ofSender(lane));
     }
     return Optional.of(LimitScope.ofDomain(lane)).filter(limits::containsKey);
+  }
+
+  /** Returns whether the node holds claims of a lane that wait for a rate of the whole cluster. */
+  public boolean waitsForSharedRate(Lane lane) {
+    return limitOf(lane)
+        .filter(scope -> sharedRates.contains(scope) && held(scope) > 0)
+        .isPresent();
+  }
+
+  /** Returns the claims that count for the same limit as a lane, or else for its domain. */
+  public int held(Lane lane) {
+    return held(limitOf(lane).orElseGet(() -> LimitScope.ofDomain(lane)));
   }
 
   public boolean hasNoLimits() {
