@@ -96,7 +96,7 @@ class ZoneSourcesTest {
       shrinks: { %1$s, pool: [ { address: 127.0.0.12 }%9$s ] }
       weighted: { %1$s, pool: [ { address: 127.0.0.11, weight: 2 }, { address: 127.0.0.12, weight: 2 }, { address: 127.0.0.14, weight: 1 }, { address: 127.0.0.17, weight: 1 } ] }
     receivers:
-      limited.example: { rate: 40/second }
+      limited.example: { rate: 20/second }
     """
         .formatted(
             to,
