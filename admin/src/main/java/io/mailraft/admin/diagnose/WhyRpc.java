@@ -1,5 +1,6 @@
 package io.mailraft.admin.diagnose;
 
+import com.google.common.base.Splitter;
 import io.mailraft.admin.call.TlsText;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.admin.WaitingDelivery;
@@ -16,7 +17,6 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.value.SitePattern;
-import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.NodeAssignment;
@@ -356,7 +356,8 @@ public final class WhyRpc {
     if (delivery.getCategory() != ReplyCategory.IP_BLOCKLISTED) {
       return List.of();
     }
-    String host = AttemptRoute.hostName(delivery.getHost());
+    // The address of the host follows its name.
+    String host = Splitter.on(' ').splitToList(delivery.getHost()).getFirst();
     return queue.cluster().effectiveActions().pauses().stream()
         .filter(pause -> pause.concerns(delivery.getDomain()))
         .filter(pause -> SitePattern.matches(SitePattern.withoutPort(pause.site()), host))
