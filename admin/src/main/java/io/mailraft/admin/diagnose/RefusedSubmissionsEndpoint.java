@@ -1,6 +1,5 @@
 package io.mailraft.admin.diagnose;
 
-import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.api.admin.RefusedSubmission;
 import io.mailraft.api.admin.RefusedSubmissionList;
@@ -97,15 +96,11 @@ public final class RefusedSubmissionsEndpoint {
   }
 
   private KeyedPermits.Permit acquire(String client) throws ApiException {
-    Optional<KeyedPermits.Permit> permit = limiter.acquire(client);
-    if (permit.isEmpty()) {
-      boolean ofClient = limiter.hasFairShare(client);
-      throw new ApiException(
-          ofClient ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.SERVICE_UNAVAILABLE,
-          ofClient ? "TooManyRequests" : "Busy",
-          "too many concurrent searches for refused submissions; try again later",
-          Optional.of(RETRY_AFTER));
-    }
-    return permit.get();
+    return limiter
+        .acquire(client)
+        .orElseThrow(
+            () ->
+                ApiException.tooMany(
+                    "searches for refused submissions", limiter.hasFairShare(client), RETRY_AFTER));
   }
 }

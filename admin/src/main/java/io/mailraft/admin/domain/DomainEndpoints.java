@@ -117,16 +117,12 @@ public final class DomainEndpoints {
   }
 
   private KeyedPermits.Permit acquire(String client) throws ApiException {
-    Optional<KeyedPermits.Permit> permit = limiter.acquire(client);
-    if (permit.isEmpty()) {
-      boolean ofClient = limiter.hasFairShare(client);
-      throw new ApiException(
-          ofClient ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.SERVICE_UNAVAILABLE,
-          ofClient ? "TooManyRequests" : "Busy",
-          "too many concurrent calls for domains; try again later",
-          Optional.of(RETRY_AFTER));
-    }
-    return permit.get();
+    return limiter
+        .acquire(client)
+        .orElseThrow(
+            () ->
+                ApiException.tooMany(
+                    "calls for domains", limiter.hasFairShare(client), RETRY_AFTER));
   }
 
   private Domain own(HttpCall exchange, Account account) throws AccountException {

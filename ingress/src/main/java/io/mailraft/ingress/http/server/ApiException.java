@@ -32,6 +32,19 @@ public final class ApiException extends IOException {
     this.retryAfter = retryAfter;
   }
 
+  /**
+   * Returns the error for a call that got no permit: 429 if its client has many calls, else 503.
+   *
+   * @param calls kind of the calls, in the plural
+   */
+  public static ApiException tooMany(String calls, boolean ofClient, Duration retryAfter) {
+    return new ApiException(
+        ofClient ? HttpStatus.TOO_MANY_REQUESTS : HttpStatus.SERVICE_UNAVAILABLE,
+        ofClient ? "TooManyRequests" : "Busy",
+        "too many concurrent " + calls + "; try again later",
+        Optional.of(retryAfter));
+  }
+
   HttpStatus status() {
     return status;
   }
