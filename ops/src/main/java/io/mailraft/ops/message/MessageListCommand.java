@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "list",
     description = {
-      "Lists waiting deliveries, the oldest message first. With --state delivered, bounced, expired"
-          + " or cancelled, lists ended ones.",
+      "Lists waiting deliveries, the oldest message first. With --state delivered, bounced, expired,"
+          + " cancelled or suppressed, lists ended ones.",
       "Exit status: 0; 1 if none matches, 2 if the command line is wrong, 3 if the node cannot be"
           + " reached."
     })

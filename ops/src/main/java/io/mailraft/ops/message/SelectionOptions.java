@@ -65,8 +65,8 @@ final class SelectionOptions {
       paramLabel = "STATE",
       split = ",",
       description =
-          "queued, claimed, deferred or held; for lists also delivered, bounced, expired or"
-              + " cancelled.")
+          "queued, claimed, deferred or held; for lists also delivered, bounced, expired,"
+              + " cancelled or suppressed.")
   private List<String> states = List.of();
 
   @Option(

@@ -54,6 +54,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * claimed            returned, lease expired, lost      queued
  * claimed            deferred                           deferred
  * claimed            delivered, bounced, expired        the same final state
+ * claimed            suppressed                         the same final state
  * deferred           due, retry                         queued
  * queued, deferred   hold                               held
  * held               release                            queued
