@@ -135,7 +135,9 @@ public final class WarmUps {
     long today = today();
     WarmUpResults results = new WarmUpResults(entries, now.settings(), today);
     for (ReceiverAction pause : now.actions().pauses()) {
-      if (pause.domain().isEmpty() && pause.sinceMillis() / CountStore.DAY_MILLIS == today) {
+      boolean isOfReceiver =
+          pause.domain().map(domain -> WarmUp.isOwnDomain(domain, pause.site())).orElse(true);
+      if (isOfReceiver && pause.sinceMillis() / CountStore.DAY_MILLIS == today) {
         results.addPause(pause.source(), pause.zone(), pause.site());
       }
     }

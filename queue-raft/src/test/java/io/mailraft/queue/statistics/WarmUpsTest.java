@@ -187,6 +187,18 @@ class WarmUpsTest {
     assertThat(nextDay(leader).getDecision()).isEqualTo("lowered");
   }
 
+  @Test
+  void a_pause_for_a_domain_of_the_receiver_itself_lowers_the_step() throws Exception {
+    WarmUps leader = leader("192.0.2.33");
+    collect(leader, 50);
+    assertThat(nextDay(leader).getDecision()).isEqualTo("advanced");
+
+    leader = leader("192.0.2.33", pause("192.0.2.33", Optional.of("large.example")));
+    collect(leader, 100);
+    leader.review(day.get());
+    assertThat(nextDay(leader).getDecision()).isEqualTo("lowered");
+  }
+
   private ReceiverAction pause(String address, Optional<String> domain) {
     return new ReceiverAction(
         "key",
