@@ -106,12 +106,12 @@ public final class SignedReturnPaths implements ReturnPaths {
 
   /**
    * Forwarded mail does not get the return path of its From domain, because SPF for it is worth a
-   * signature.
+   * signature. Neither does a blind copy, because the account controls the DNS of that domain.
    */
   private Optional<String> ownDomain(Claim claim) {
     SigningPermission permission = claim.message().signing();
     return Optional.of(permission.returnPathDomain())
-        .filter(domain -> !domain.isEmpty())
+        .filter(domain -> !domain.isEmpty() && !claim.isCopy())
         .filter(
             _ ->
                 permission.right().namesDomain()

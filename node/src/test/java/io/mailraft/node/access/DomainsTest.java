@@ -47,6 +47,7 @@ class DomainsTest {
                 Provider.DOCUMENT
                     + """
         reportListener: { $LISTEN, hostname: mx1.provider.example }
+        rewriting: { copies: [{ to: all@vault.example, senderDomains: [copied.paths.example] }] }
         zones:
           default: { $SINK }
           direct: { senderDomains: [bank.example], pool: [{ address: 192.0.2.11, name: mx1.provider.example }] }
@@ -164,6 +165,10 @@ class DomainsTest {
     verify(paths, "paths.example");
     String returnPath = provider.deliver(paths, "paths.example").mailFrom();
     assertThat(returnPath).endsWith("@bounces.paths.example");
+    // The account could lead this domain to a host of its own, or remove it.
+    var _ = json(send(paths, "copied.paths.example", ""));
+    assertThat(node.inbox().awaitTo("all@vault.example").mailFrom())
+        .endsWith("@bounces.provider.example");
     assertThat(node.reports().send("", "abuse@bounces.paths.example", "Subject: abuse").code())
         .isEqualTo(250);
     node.removeAccount("paths");
