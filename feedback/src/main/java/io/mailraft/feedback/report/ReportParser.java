@@ -39,7 +39,14 @@ final class ReportParser {
   private static final Set<String> REPORT_TYPES =
       Set.of("message/delivery-status", "message/global-delivery-status", FEEDBACK_TYPE);
   private static final Set<String> MESSAGE_TYPES =
-      Set.of("message/rfc822", "text/rfc822-headers", "message/global", "message/global-headers");
+      Set.of(
+          "message/rfc822",
+          "text/rfc822-headers",
+          "message/global",
+          "message/global-headers",
+          // Not registered, but in use.
+          "message/rfc822-headers",
+          "text/rfc822");
 
   /** Beginning of an attached message that is searched for the identifier of its delivery. */
   private static final int ATTACHED_BYTES_MAX = 64 << 10;
@@ -65,15 +72,15 @@ final class ReportParser {
 
   /**
    * Returns the complaint of a message to the abuse address that has another message attached. Some
-   * providers and most people complain in this way.
+   * providers and most people complain in this way. It can read like a bounce, because it repeats
+   * words that the sender has chosen.
    *
-   * @return empty if no message is attached
+   * @return empty if no message is attached, or a part is a report
    */
   static Optional<ParsedReport> attachedMessage(byte[] message) {
-    return MimePart.of(message, 0, message.length)
-        .leaves()
-        .filter(part -> MESSAGE_TYPES.contains(part.type().mediaType()))
-        .findFirst()
+    List<MimePart> parts = MimePart.of(message, 0, message.length).leaves().toList();
+    return firstPart(parts, MESSAGE_TYPES)
+        .filter(_ -> firstPart(parts, REPORT_TYPES).isEmpty())
         .map(
             _ ->
                 new ParsedReport(

@@ -123,11 +123,13 @@ public final class ReportProcessor {
             .get()
             .orElseThrow(() -> new QueueException(Reason.BUSY, "reports are not configured now"));
     String local = ReportRecipients.localPart(recipient);
-    Optional<ParsedReport> report =
-        ComputePool.SHARED.run("report", () -> ReportParser.parse(beginning));
     Optional<ParsedReport> complaint =
-        report.isEmpty() && local.equals(ReportRecipients.ABUSE)
+        local.equals(ReportRecipients.ABUSE)
             ? ComputePool.SHARED.run("report", () -> ReportParser.attachedMessage(beginning))
+            : Optional.empty();
+    Optional<ParsedReport> report =
+        complaint.isEmpty()
+            ? ComputePool.SHARED.run("report", () -> ReportParser.parse(beginning))
             : Optional.empty();
     Optional<ReportKind> kind = report.or(() -> complaint).map(ParsedReport::kind);
     // A person who writes to the postmaster may quote a message, so only reports are searched.
@@ -173,7 +175,9 @@ public final class ReportProcessor {
         read.kind() != ReportKind.OTHER_REPORT
             && (ReporterCheck.isTrustedClient(current.trusted(), envelope)
                 || (named.equals(path)
-                    && reporters.hasTrustedSignature(current.trusted(), beginning, body)));
+                    && reporters.hasTrustedSignature(current.trusted(), beginning, body)
+                    && (read.kind() != ReportKind.COMPLAINT_REPORT
+                        || ReporterCheck.isForOperator(current, recipient, beginning))));
     recorder.record(subject.get().message(), subject.get().delivery(), recipient, read, trusted);
     metrics.count(
         read.kind(), trusted ? ReportMetrics.Result.TRUSTED : ReportMetrics.Result.UNTRUSTED);

@@ -1,14 +1,20 @@
 package io.mailraft.feedback.report;
 
 import io.mailraft.api.log.Envelope;
+import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.feedback.TrustedReporters;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.delivery.dkim.SignatureVerifier;
+import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.dkim.BodyHashes;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.router.EmailAddresses;
+import io.mailraft.runtime.task.ComputePool;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +31,33 @@ public final class ReporterCheck {
   /** Returns whether the client that has delivered a report is in a trusted network. */
   static boolean isTrustedClient(TrustedReporters trusted, Envelope report) {
     return Cidr.anyContains(trusted.networks(), InetAddress.ofLiteral(report.getOrigin()));
+  }
+
+  /**
+   * Returns false if the To field of a complaint shows that it was written for somebody else.
+   * Anybody can get signed complaints about own mail, which can contain any identifier, and send
+   * them again. The last field counts, because a signature covers that one (RFC 6376 5.4.2).
+   *
+   * @param recipient envelope recipient of the complaint
+   * @param beginning beginning of the content, with its header section
+   */
+  static boolean isForOperator(ReportSettings settings, String recipient, byte[] beginning) {
+    List<String> fields = HeaderFields.parse(beginning).values("to");
+    String to = fields.isEmpty() ? "" : fields.getLast();
+    List<String> domains = ComputePool.SHARED.run("report", () -> FromDomain.all(to));
+    List<String> own =
+        Stream.of(recipient, settings.postmaster())
+            .flatMap(address -> EmailAddresses.domainOf(address).stream())
+            .toList();
+    if (domains.isEmpty()
+        || domains.contains(settings.domain())
+        || own.stream().anyMatch(domains::contains)) {
+      return true;
+    }
+    LOG.info(
+        "complaint not trusted: its To field has neither reports.domain nor the domain of reports.postmaster domain={}",
+        domains.getFirst());
+    return false;
   }
 
   /**

@@ -761,6 +761,46 @@ class IncomingReportsTest {
         .isEqualTo(8);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "direct, Desk <Abuse@Bounces.example.com>, trusted",
+    "passed, fbl@example.com, trusted",
+    "replayed, fbl@stranger.example, untrusted"
+  })
+  void a_signed_complaint_is_not_trusted_if_it_was_written_for_somebody_else(
+      String name, String to, String result) throws Exception {
+    String message = deliverAll(addAccount(name), name, "ada").getFirst();
+    double before = reports(result);
+    complain(signed("To: " + to + "\r\n" + complaint(message)));
+    assertThat(reports(result)).isEqualTo(before + 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"usual, message/rfc822", "header, message/rfc822-headers", "text, text/rfc822"})
+  void the_subject_of_a_message_does_not_turn_a_complaint_into_a_bounce(String name, String type)
+      throws Exception {
+    String key = addAccount(name);
+    String message =
+        deliverWithoutSender(
+            key, "ada@" + name + ".example", ", 'subject': 'Delivery of your parcel failed'");
+    double before = reports("untrusted");
+    complain(
+        """
+        From: postmaster@fbl.example.net
+        Subject: Spam report: %s
+        Content-Type: multipart/mixed; boundary=b
+
+        --b
+        Content-Type: %s
+
+        %s
+        --b--
+        """
+            .replace("\n", "\r\n")
+            .formatted(field(message, "Subject"), type, message));
+    assertThat(reports("untrusted")).isEqualTo(before + 1);
+  }
+
   @Test
   void a_client_in_a_trusted_network_needs_no_signature() throws Exception {
     String document = node.document();
