@@ -341,7 +341,7 @@ public final class WarmUps {
     WarmUpSteps known = steps.get();
     StoredWarmUp state = known.state(key, warmUp, today);
     int count = warmUp.steps().size();
-    int step = WarmUpSteps.step(state, warmUp, today);
+    int step = WarmUpSteps.step(state, warmUp, Math.max(today, state.getFirstDay()));
     WarmUpStatus.Builder status =
         WarmUpStatus.newBuilder()
             .setSource(key.source())
@@ -366,7 +366,7 @@ public final class WarmUps {
     if (scheduled) {
       status.setReason("it starts on " + state.getStart());
     }
-    if (!state.getUnused()) {
+    if (!state.getUnused() && step < count) {
       long last = Math.max(today, state.getFirstDay()) + count - step - 1;
       status.setExpectedEnd(LocalDate.ofEpochDay(last).toString());
     }

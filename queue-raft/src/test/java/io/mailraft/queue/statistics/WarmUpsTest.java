@@ -26,6 +26,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -64,6 +65,11 @@ class WarmUpsTest {
 
   /** Returns the warm-ups of a leader whose document has one source, with the steps 50 to 200. */
   private WarmUps leader(String address, ReceiverAction... actions) throws Exception {
+    return leader(address, "{ target: 200 }", actions);
+  }
+
+  private WarmUps leader(String address, String warmUp, ReceiverAction... actions)
+      throws Exception {
     source = address;
     NodeAssignment real = queue.assignment().orElseThrow();
     NodeAssignment assignment =
@@ -71,10 +77,10 @@ class WarmUpsTest {
             1,
             ClusterDocumentYaml.parse(
                 """
-                zones: { bulk: { pool: [{ address: %s, warmup: { target: 200 } }] } }
+                zones: { bulk: { pool: [{ address: %s, warmup: %s }] } }
                 receivers: { "mx:*.large.example": { connections: 5 } }
                 """
-                    .formatted(address),
+                    .formatted(address, warmUp),
                 "test"),
             real.assignments(),
             real.connections(),
@@ -122,6 +128,19 @@ class WarmUpsTest {
   private WarmUpStatus nextDay(WarmUps leader) throws Exception {
     leader.review(day.incrementAndGet());
     return status(leader);
+  }
+
+  @Test
+  void a_step_that_is_set_before_the_start_is_shown_with_its_end() throws Exception {
+    LocalDate start = LocalDate.ofEpochDay(day.get() + 10);
+    WarmUps leader = leader("192.0.2.99", "{ start: %s, perDay: [1, 2, 3] }".formatted(start));
+
+    leader.set(source, LARGE, OptionalInt.of(2), "ann");
+
+    assertThat(status(leader).getState()).isEqualTo("scheduled");
+    assertThat(status(leader).getStep()).isEqualTo(2);
+    assertThat(status(leader).getLimit()).isZero();
+    assertThat(status(leader).getExpectedEnd()).isEqualTo(start.plusDays(1).toString());
   }
 
   @Test
