@@ -11,9 +11,13 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredWebhook;
+import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.zone.WarmUp;
+import io.mailraft.config.zone.WarmUpKey;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
@@ -23,6 +27,7 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.ReplyCategories;
@@ -39,6 +44,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -122,7 +128,9 @@ final class ProblemFinder {
     addGroups(problems);
     addNodes(answers, problems);
     addZones(problems);
-    addSites(answers, tally, problems);
+    List<SiteView> views = sites.views(answers, "", HOUR);
+    addSites(views, tally, problems);
+    queue.assignment().ifPresent(current -> addWarmUps(current.settings(), views, problems));
     tally.flatMap(ProblemFinder::unsigned).ifPresent(problems::add);
     addActions(problems);
     addSenders(problems);
@@ -342,10 +350,9 @@ final class ProblemFinder {
    */
   private record RefusingSite(SiteView view, LastResults last, long waiting) {}
 
-  private void addSites(
-      NodeQuestions.Answers answers, Optional<QueueTally> tally, List<Problem> problems) {
+  private void addSites(List<SiteView> views, Optional<QueueTally> tally, List<Problem> problems) {
     long recentMillis = clock.millis() - RECENT.toMillis();
-    sites.views(answers, "", HOUR).stream()
+    views.stream()
         .map(
             view ->
                 new RefusingSite(
@@ -428,6 +435,60 @@ final class ProblemFinder {
         .map(counted -> counted.groups(by, zone, Optional.empty()).get(name))
         .map(QueueTally.Group::count)
         .orElse(0L);
+  }
+
+  /** Adds the zones whose mail waits for the next day, once for each receiver of a warm-up. */
+  private void addWarmUps(
+      ClusterDocumentSettings settings, List<SiteView> views, List<Problem> problems) {
+    if (settings.warmUps().isEmpty()) {
+      return;
+    }
+    record Waiting(String zone, String receiver) {}
+    views.stream()
+        .filter(view -> view.waiting() > 0 && settings.zones().containsKey(view.zone()))
+        .flatMap(
+            view ->
+                view.hosts().stream()
+                    .limit(1)
+                    .map(
+                        host ->
+                            new Waiting(view.zone(), settings.warmUpReceiver(view.zone(), host))))
+        .distinct()
+        .flatMap(waiting -> warmUpUsedUp(settings, waiting.zone(), waiting.receiver()).stream())
+        .limit(LISTED_MAX)
+        .forEach(problems::add);
+  }
+
+  /** Returns a problem if neither a source of the zone nor another zone takes the mail today. */
+  private Optional<Problem> warmUpUsedUp(
+      ClusterDocumentSettings settings, String zone, String receiver) {
+    ZonePool pool = Objects.requireNonNull(settings.zones().get(zone)).pool();
+    if (pool.sources().isEmpty()
+        || pool.overflow().isPresent()
+        || !pool.sources().stream()
+            .allMatch(source -> isUsedUp(new WarmUpKey(source.id(), receiver)))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        problem(
+                WARNING,
+                "warm-up",
+                "Mail of zone %s to %s waits for a warm-up"
+                    .formatted(zone, receiver.equals(WarmUp.OTHER) ? "small receivers" : receiver),
+                "no source of the pool has sends left today (UTC)",
+                "add a warm source to the pool, or set warmup.overflow; \"mailraft warmup list\" shows the limits")
+            .setZone(zone)
+            .build());
+  }
+
+  private boolean isUsedUp(WarmUpKey key) {
+    long used =
+        queue.control().slots().next(SlotSpacing.dated(key.counter(), clock.instant())).orElse(0);
+    return queue
+        .warmUps()
+        .status(key)
+        .filter(status -> !status.getState().equals("complete") && used >= status.getLimit())
+        .isPresent();
   }
 
   private void addActions(List<Problem> problems) {

@@ -121,6 +121,10 @@ class WarmUpTest {
     }
   }
 
+  private String problems() {
+    return node.http().as("ann").get("/v1/admin/problems").body();
+  }
+
   private WarmUpStatus await(String receiver, Predicate<WarmUpStatus> condition) throws Exception {
     Await.until(TIMEOUT, "the state of " + receiver, () -> condition.test(status(receiver)));
     return status(receiver);
@@ -184,6 +188,11 @@ class WarmUpTest {
             "1 sends are used or planned for *.large.example; step 1 of 4 (fixed schedule);"
                 + " expected end: "
                 + first.plusDays(3));
+    Await.until(
+        TIMEOUT,
+        "the waiting mail is a problem",
+        () -> problems().contains("Mail of zone large to *.large.example waits for a warm-up"));
+    assertThat(problems()).doesNotContain("zone default");
 
     assertThat(change("hold", "\"receiver\": \"other\", \"reason\": \"spam\"").body())
         .contains("held by ann: spam");
@@ -202,6 +211,7 @@ class WarmUpTest {
 
     assertThat(decided(LARGE, 2).getState()).isEqualTo("complete");
     Await.until(TIMEOUT, "the rest arrives", () -> arrived("large.example") == 7);
+    assertThat(problems()).doesNotContain("warm-up");
     assertThat(status(OTHER).getState()).isEqualTo("held");
     assertThat(change("release", "\"reason\": \"\"").statusCode()).isEqualTo(200);
     assertThat(status(OTHER).getLimit()).isEqualTo(4);
