@@ -40,12 +40,13 @@ export function ProblemList({ problems }) {
 
 /** Advice for problems whose remedy in the API is a command for which the console has a button. */
 const ADVICE = {
-  "source-blocked": "Ask the receiver or the blocklist to remove the address. Then end the block.",
+  "source-blocked": "Ask the receiver or the blocklist to remove the address. Then end the block, unless a test has ended it.",
   "site-refuses": "",
   "automatic-action": "",
   "harmful-sender": "Receivers judge all mail of the same addresses by these rates.",
   "signing-failed": "Solve the cause, and then retry the mail.",
   "zone-unserved": "Start its nodes, resume its sources, or move its mail.",
+  "warm-up": "Add a warm source to the pool, set warmup.overflow, or move the mail.",
   "domain-check": "",
   suspended: "",
   webhook: "Correct the application, and then retry on the page of the webhooks.",
@@ -83,8 +84,8 @@ function Remedies({ problem }) {
   const { suspensions, reload } = useContext(Cluster);
   const { kind, site, source, account } = problem;
   const operation = (name, text) => html`<${OperationButton} kind=${name} text=${text} selection=${toSelection(selectionOf(problem))} />`;
-  const suspension = (scope, name) =>
-    html`<${SuspensionButton} kind=${scope} name=${name} suspended=${suspensions.some((item) => item.kind === scope && item.name === name)} onDone=${reload} />`;
+  const isSuspended = (scope, name) => suspensions.some((item) => item.kind === scope && item.name === name);
+  const suspension = (scope, name) => html`<${SuspensionButton} kind=${scope} name=${name} suspended=${isSuspended(scope, name)} onDone=${reload} />`;
   const end = html`<${EndActionButton} ...${problem} id=${problem.actionId} onDone=${reload} />`;
   switch (kind) {
     case "source-blocked":
@@ -95,10 +96,12 @@ function Remedies({ problem }) {
     case "automatic-action":
       return site ? end : suspension("zone", problem.zone);
     case "harmful-sender":
-      return [suspension("account", account), end];
+      // Only the card of a suspension resumes the account.
+      return [(problem.action === "suspend" || !isSuspended("account", account)) && suspension("account", account), end];
     case "signing-failed":
       return operation("retry", "Retry mail");
     case "zone-unserved":
+    case "warm-up":
       return operation("move", "Move mail");
     case "suspended":
       return ["zone", "domain", "site", "source", "account"].filter((scope) => problem[scope]).map((scope) => suspension(scope, problem[scope]));
@@ -107,10 +110,10 @@ function Remedies({ problem }) {
   }
 }
 
-const REFUSALS = ["source-blocked", "site-refuses", "automatic-action"];
+const UNCOUNTED = ["source-blocked", "site-refuses", "automatic-action", "warm-up"];
 
 /** The cluster does not count the deliveries of all problems. */
-const hasDeliveries = ({ kind, deliveries }) => deliveries > 0 || REFUSALS.includes(kind);
+const hasDeliveries = ({ kind, deliveries }) => deliveries > 0 || UNCOUNTED.includes(kind);
 
 const deliveriesText = ({ deliveries }) =>
   deliveries > 0 ? `${plural(deliveries, "delivery", "deliveries")} waiting` : "Waiting deliveries";
@@ -130,6 +133,7 @@ function pagesOf({ kind, zone, site, source, domain, account, node }) {
   return [
     [kind === "domain-check", "Check result", ["domains", domain]],
     [kind === "webhook", "Webhooks", ["settings", "webhooks"]],
+    [kind === "warm-up", "Warm-up", ["sources"]],
     [site, "Receiver", ["receivers", site]],
     [source && !source.startsWith("node "), "Source", ["sources", source]],
     [account, "Account", ["accounts", account]],

@@ -30,8 +30,11 @@ const RefusedTable = ({ submissions }) => html`
       ${submissions.map(
         (submission, index) => html`
           <tr key=${index}>
-            <th><${Time} at=${submission.time} /> ${submission.count > 1 && html`<span class="muted">${number(submission.count)} times</span>`}</th>
-            <td><${Text} value=${submission.to[0] ?? ""} /> ${submission.recipients > 1 && html`<span class="muted">+${number(submission.recipients - 1)}</span>`}</td>
+            <th><${Time} at=${submission.time} /> ${submission.count > 1 && html`<span class="muted">(${number(submission.count)} times)</span>`}</th>
+            <td>
+              ${submission.to.length > 0 ? html`<${Text} value=${submission.to[0]} />` : html`<span class="muted">not known</span>`}
+              ${submission.recipients > 1 && html` <span class="muted">+${number(submission.recipients - 1)}</span>`}
+            </td>
             <td><${Text} value=${submission.from || "<>"} /></td>
             <td><${Text} value=${submission.account ?? ""} /></td>
             <td>${submission.origin}</td>

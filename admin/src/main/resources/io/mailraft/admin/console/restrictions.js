@@ -3,7 +3,7 @@ import { useContext } from "preact/hooks";
 import { paths, post } from "./api.js";
 import { link } from "./router.js";
 import { SuspensionButton } from "./suspension.js";
-import { Cluster, Empty, ReasonButton, Text, Time, html, useRole } from "./ui.js";
+import { Cluster, Empty, ReasonButton, Text, Time, html, useNow, useRole } from "./ui.js";
 
 const withoutPort = (site) => site.replace(/^\[(.*)\]:\d+$|^([^:]*):\d+$/, "$1$2");
 const includes = (site, host) => site === host || (site.startsWith("*.") && ("." + host).endsWith(site.slice(1)));
@@ -31,7 +31,7 @@ const EFFECTS = {
 
 /** Returns the text of the button that ends an action, and its explanation. */
 function endTexts({ action, account, source }) {
-  const again = account ? "Its rule counts only mail from now on." : "New refusals start it again.";
+  const again = account ? "Its rule counts only mail from now on." : "New refusals can start the action again.";
   if (action === "alert") {
     return ["Dismiss alert", `The alert disappears. Nothing changes for mail. ${again}`];
   }
@@ -63,12 +63,17 @@ export function EndActionButton({ id, action, site, source, account, onDone }) {
 const objectsOf = (action) => ["site", "source", "account", "zone"].filter((kind) => action[kind]);
 const nameOf = (kind) => (kind === "site" ? "receiver" : kind);
 
-const Period = ({ sinceMillis, untilMillis, category, endsByTest }) => html`
-  <small>
-    Started <${Time} at=${sinceMillis} />, ${endsByTest ? "is tested with the first message after" : "ends"}${" "}
-    ${untilMillis > 0 ? html`<${Time} at=${untilMillis} />` : category === "unserved" ? "when a node serves the zone" : "when an operator ends it"}
-  </small>
-`;
+function endText({ untilMillis, category, endsByTest }, now) {
+  if (endsByTest) {
+    return untilMillis > now ? html`next test <${Time} at=${untilMillis} />` : "the next message tests the source";
+  }
+  if (untilMillis > 0) {
+    return html`ends <${Time} at=${untilMillis} />`;
+  }
+  return category === "unserved" ? "ends when a node serves the zone" : "lasts until an operator ends it";
+}
+
+const Period = (item) => html`<small>Started <${Time} at=${item.sinceMillis} />, ${endText(item, useNow())}</small>`;
 
 /**
  * @param suspension selects the suspensions to show
@@ -77,7 +82,9 @@ const Period = ({ sinceMillis, untilMillis, category, endsByTest }) => html`
 export function Restrictions({ suspension = () => true, action = () => true }) {
   const cluster = useContext(Cluster);
   const suspensions = cluster.suspensions.filter(suspension);
-  const actions = cluster.actions.filter(action);
+  // An action that suspends an account is among the suspensions, with its button.
+  const isListed = (item) => item.action === "suspend" && suspensions.some(({ kind, name }) => kind === "account" && name === item.account);
+  const actions = cluster.actions.filter((item) => action(item) && !isListed(item));
   return html`
     <section aria-labelledby="restrictions">
       <h2 id="restrictions">Suspensions and automatic actions</h2>

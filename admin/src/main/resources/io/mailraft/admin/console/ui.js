@@ -81,7 +81,7 @@ export function duration(millis) {
 const NOW_MILLIS = 10000;
 
 /** Returns the present time, and renders the component again every ten seconds. */
-function useNow() {
+export function useNow() {
   const [now, setNow] = useState(Date.now);
   useEffect(() => {
     const timer = setInterval(() => setNow(Date.now()), NOW_MILLIS);
@@ -142,6 +142,7 @@ const TONES = {
   down: "bad",
   sick: "bad",
   bounced: "bad",
+  "bounce-reported": "bad",
   expired: "bad",
   suspended: "bad",
   "source blocked": "warn",
@@ -162,7 +163,7 @@ export const State = ({ value }) => html`<span class="state ${toneOf(value)}">${
 /** State of a delivery, together with the reports about it. */
 export const DeliveryState = ({ delivery }) => html`
   <${State} value=${delivery.state} />
-  ${delivery.lateBounce && html` <span class="muted">after acceptance</span>`}
+  ${delivery.lateBounce && html` <span class="muted" title="The receiver has accepted the message, and returned it later">after\u00a0acceptance</span>`}
   ${delivery.complained && html` <${State} value="complained" />`}
 `;
 

@@ -11,6 +11,7 @@ function Buttons({ warmUp, onDone }) {
   const [step, setStep] = useState("");
   const { source, receiver, state } = warmUp;
   const name = `${source} at ${receiverText(receiver)}`;
+  const hint = `1 to ${warmUp.steps}` + (warmUp.limit > 0 ? `; now ${warmUp.step}, with a daily limit of ${number(warmUp.limit)}` : "");
   const change = (action, values) => (reason) => post(paths.changeWarmUp(action), { source, receiver, reason, ...values });
   const [text, action, explanation] =
     state === "held" ? ["Release", "release", "The warm-up can advance again."] : ["Hold", "hold", "The warm-up does not advance until it is released. Bad results still lower its step."];
@@ -18,7 +19,7 @@ function Buttons({ warmUp, onDone }) {
     ${state !== "complete" &&
     html`<${ReasonButton} tone="small" text=${text} label=${`${text} ${name}`} title=${`${text} ${name}`} explanation=${explanation} action=${change(action)} onDone=${onDone} />`}
     <${ReasonButton} tone="small" text="Set step" label=${`Set step of ${name}`} title=${`Set step of ${name}`} action=${change("set", { step: Number(step) })} onDone=${onDone}>
-      <${Field} label="Step" hint=${`1 to ${warmUp.steps}`} type="number" min="1" max=${warmUp.steps} required value=${step} onInput=${setStep} />
+      <${Field} label="Step" hint=${hint} type="number" min="1" max=${warmUp.steps} required autofocus value=${step} onInput=${setStep} />
     <//>
   `;
 }

@@ -37,7 +37,7 @@ export function Account({ route, name }) {
         `}
         ${quotas
           .filter((use) => use.scope !== "domain")
-          .map((use) => html`<div><dt>Quota of ${use.scope === "returned" ? "returned " : ""}${words(use.unit)} per ${use.period}</dt><dd>${number(use.used)} of ${number(use.limit)}</dd></div>`)}
+          .map((use) => html`<div><dt>${use.scope === "returned" ? "Returned mail:" : "Quota of"} ${words(use.unit)} per ${use.period}</dt><dd>${number(use.used)} of ${number(use.limit)}</dd></div>`)}
       </dl>
     `}
     <${Restrictions} suspension=${isSuspension} action=${isAction} />

@@ -52,7 +52,7 @@ export function Suppressions({ route }) {
                 <td><${Text} value=${entry.reason} /></td>
                 <td><${Text} value=${entry.source} /></td>
                 <td><${Time} at=${entry.sinceMillis} /></td>
-                <td>${entry.untilMillis > 0 ? html`<${Time} at=${entry.untilMillis} />` : "removed"}</td>
+                <td>${entry.untilMillis > 0 ? html`<${Time} at=${entry.untilMillis} />` : "no end"}</td>
                 <td>${allowed && html`<${RemoveButton} entry=${entry} onDone=${reload} />`}</td>
               </tr>
             `,
