@@ -133,16 +133,23 @@ public final class ReportProcessor {
             : Optional.empty();
     Optional<ReportKind> kind = report.or(() -> complaint).map(ParsedReport::kind);
     // A person who writes to the postmaster may quote a message, so only reports are searched.
-    Optional<ReturnPath> named =
+    String identifier =
         kind.flatMap(
                 _ -> ComputePool.SHARED.run("report", () -> ReportParser.identifier(beginning)))
-            .flatMap(returnPaths::verify);
+            .orElse("");
+    Optional<ReturnPath> named = returnPaths.verify(identifier);
+    Optional<ReturnPath> addressed = returnPaths.verify(local);
     // Some complaints go to the envelope sender, which a client can choose in some zones.
     Optional<ReturnPath> path =
         kind.equals(Optional.of(ReportKind.COMPLAINT_REPORT))
-            ? named.or(() -> returnPaths.verify(local))
-            : returnPaths.verify(local).or(() -> named);
-    Optional<Subject> subject = path.flatMap(this::subject);
+            ? named.or(() -> addressed)
+            : addressed.or(() -> named);
+    if (path.isPresent() && reportsByPath.add(path.get()) > REPORTS_PER_DAY_MAX) {
+      throw new QueueException(
+          Reason.BUSY,
+          "too many reports about delivery " + path.get().message() + ", send it later");
+    }
+    Optional<Subject> subject = path.isPresent() ? currentSubject(path.get()) : Optional.empty();
     if (subject.isEmpty()) {
       requireDiskSpace();
       if (!postmasterLimiter.admit(InetAddress.ofLiteral(envelope.getOrigin()))) {
@@ -155,11 +162,6 @@ public final class ReportProcessor {
           recipient,
           path.map(found -> found.message().toString()).orElse(""));
       return forwarder.forward(mail, new Target(current.postmaster(), "", ""), Relation.OTHER);
-    }
-    if (reportsByPath.add(path.orElseThrow()) > REPORTS_PER_DAY_MAX) {
-      throw new QueueException(
-          Reason.BUSY,
-          "too many reports about delivery " + path.get().message() + ", send it later");
     }
     ParsedReport read =
         report
@@ -211,6 +213,17 @@ public final class ReportProcessor {
     if (queue.isDiskLow()) {
       throw new QueueException(Reason.DISK_FULL, "too little disk space for reports");
     }
+  }
+
+  /** Returns empty only if the cluster has no timeline, not if this replica lags (I14). */
+  private Optional<Subject> currentSubject(ReturnPath path) throws QueueException {
+    Optional<Subject> found = subject(path);
+    if (found.isPresent()) {
+      return found;
+    }
+    queue.freshness().catchUp();
+    queue.freshness().catchUpShardOf(path.message());
+    return subject(path);
   }
 
   private Optional<Subject> subject(ReturnPath path) {

@@ -3,10 +3,12 @@ package io.mailraft.feedback.report;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.feedback.ReportSettings;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.mail.dkim.SigningPermission;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretStore;
@@ -156,9 +158,20 @@ public final class SignedReturnPaths implements ReturnPaths {
     return clock.millis() / DAY_MILLIS > path.lastDay();
   }
 
-  /** Returns the content of an identifier or local part; empty if it is forged or has expired. */
-  Optional<ReturnPath> verify(String identifier) {
-    return key.get()
+  /**
+   * Returns the content of an identifier or local part; empty if it is forged or has expired.
+   *
+   * @throws QueueException if the text may be valid, but this node does not have the key now
+   */
+  Optional<ReturnPath> verify(String identifier) throws QueueException {
+    Optional<byte[]> current = key.get();
+    if (current.isEmpty()
+        && document.get().flatMap(ClusterDocumentSettings::reports).isPresent()
+        && ReturnPath.PATTERN.matcher(AsciiCase.lower(identifier)).matches()) {
+      throw new QueueException(
+          QueueException.Reason.BUSY, "reports cannot be checked now, send it later");
+    }
+    return current
         .flatMap(verifying -> ReturnPath.verify(identifier, verifying))
         .filter(path -> !isExpired(path));
   }

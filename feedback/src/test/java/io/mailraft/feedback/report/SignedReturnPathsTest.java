@@ -1,6 +1,7 @@
 package io.mailraft.feedback.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
@@ -11,6 +12,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -74,6 +76,9 @@ final class SignedReturnPathsTest {
       assertThat(paths.check("bob")).isEqualTo(Validity.FORGED);
       assertThat(paths.check("bounce-" + "0".repeat(18) + "-1-1-" + "0".repeat(20)))
           .isEqualTo(Validity.UNKNOWN);
+      assertThat(paths.verify("redacted")).isEmpty();
+      assertThatThrownBy(() -> paths.verify("bounce-" + "0".repeat(18) + "-1-1-" + "0".repeat(20)))
+          .isInstanceOf(QueueException.class);
       paths.start(tasks);
       Await.until(
           Duration.ofSeconds(30),
