@@ -96,6 +96,9 @@ final class ClaimScheduler implements ShardEvents {
   private final OutageRecovery outages = new OutageRecovery();
   private final SuspensionFilter suspensions;
 
+  /** Claims in zones with weights that have ended in the entry that is being applied. */
+  private final Map<DeliveryId, ClaimOwner> unclaimed = new HashMap<>();
+
   /** Node of the last attempt of queued retries, the oldest entry first. */
   private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
 
@@ -646,6 +649,10 @@ final class ClaimScheduler implements ShardEvents {
         nodes.of(owner.node()).addClaims(owner.lane(), -1);
       }
       if (!reassignments.queued(lane, delivery)) {
+        ClaimOwner returnedBy = unclaimed.remove(delivery);
+        if (returnedBy != null) {
+          nodes.refundShare(returnedBy.node(), returnedBy.lane());
+        }
         requeue(lane, delivery);
       }
     } finally {
@@ -727,6 +734,9 @@ final class ClaimScheduler implements ShardEvents {
     try {
       nodes.of(owner.node()).addClaims(owner.lane(), -1);
       reassignments.unclaimed(delivery, owner.node());
+      if (nodes.hasWeights(owner.lane())) {
+        unclaimed.put(delivery, owner);
+      }
       LimitScope scope = LimitScope.ofSender(owner.lane());
       reassignments.moveToFront(owner.node(), scope);
       rotation.unpark(scope);
@@ -750,6 +760,7 @@ final class ClaimScheduler implements ShardEvents {
   public void onEntryApplied() {
     lock.lock();
     try {
+      unclaimed.clear();
       outbox.handOut(nodes.all());
     } finally {
       lock.unlock();

@@ -164,6 +164,14 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     return owed;
   }
 
+  /** Takes back the count of a claim that its node has returned without an attempt. */
+  void refundShare(int node, Lane lane) {
+    Pool pool = pools.get(lane.zone());
+    if (pool != null) {
+      pool.shares().refund(lane.domain(), node, pool.weights());
+    }
+  }
+
   /** Counts a claim for the share of its node. */
   void countShare(int node, Lane lane) {
     Pool pool = pools.get(lane.zone());

@@ -452,6 +452,24 @@ class ClaimSchedulerTest {
     assertThat(claimOnce()).hasSize(10);
   }
 
+  @Test
+  void a_returned_claim_does_not_count_for_the_share_of_its_node() {
+    addLightNode();
+    for (int i = 0; i < 16; i++) {
+      store("a.example");
+    }
+    claimOnce();
+    Map.copyOf(stateMachine.claims())
+        .forEach(
+            (delivery, owner) -> {
+              if (owner.node() == NODE) {
+                outcome(owner.ref(delivery), OutcomeKind.RETURNED);
+              }
+            });
+    claimOnce();
+    assertThat(claimsOf(NODE, "a.example")).isEqualTo(12);
+  }
+
   private void deliverAllOfLightNode() {
     Map.copyOf(stateMachine.claims())
         .forEach(

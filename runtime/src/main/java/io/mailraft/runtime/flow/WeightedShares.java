@@ -54,6 +54,15 @@ public final class WeightedShares<K> {
     }
   }
 
+  /** Takes back a counted message that the member has not sent. */
+  public void refund(String receiver, K member, Map<K, Double> weights) {
+    Map<K, Double> credit = of(receiver, weights);
+    if (weights.containsKey(member) && credit.getOrDefault(member, 0.0) < CREDIT_MAX) {
+      owed(Map.of(), weights).forEach((each, share) -> credit.merge(each, -share, Double::sum));
+      credit.merge(member, 1.0, Double::sum);
+    }
+  }
+
   private static <K> void count(Map<K, Double> credit, K member, Map<K, Double> weights) {
     Map<K, Double> earning = new HashMap<>(weights);
     earning
