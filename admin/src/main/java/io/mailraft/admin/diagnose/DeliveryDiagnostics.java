@@ -350,7 +350,7 @@ public final class DeliveryDiagnostics {
     if (status.getState().equals("complete")) {
       return ", which is complete";
     }
-    return ": %d of today's %d sends are used or planned for %s; step %d of %d (%s); expected end: %s"
+    return ": %d of today's %d sends are used or planned for %s; step %d of %d (%s; expected end: %s)"
         .formatted(
             used,
             status.getLimit(),

@@ -185,7 +185,7 @@ class WarmUpTest {
     var _ = await(LARGE, status -> status.getSent() == 1);
     assertThat(node.http().as("ann").get("/v1/admin/messages/" + waiting + "/why").body())
         .contains(
-            "1 sends are used or planned for *.large.example; step 1 of 4 (fixed schedule);"
+            "1 sends are used or planned for *.large.example; step 1 of 4 (fixed schedule;"
                 + " expected end: "
                 + first.plusDays(3));
     Await.until(
