@@ -46,6 +46,9 @@ public final class EventNames {
     if (kind == ClusterEventKind.LATE_UNSUBSCRIBE) {
       return of(EventKind.EVENT_UNSUBSCRIBED);
     }
+    if (kind == ClusterEventKind.LATE_COMPLAINT) {
+      return of(EventKind.EVENT_COMPLAINED);
+    }
     return kind == ClusterEventKind.UNRECOGNIZED
             || kind == ClusterEventKind.CLUSTER_EVENT_KIND_UNSPECIFIED
         ? UNKNOWN

@@ -22,7 +22,7 @@ public interface ReturnPaths {
   /**
    * Returns the signed text by which complaints are assigned to a delivery; empty if the cluster
    * receives no reports. It is no address, because reporters mask addresses. Each delivery with an
-   * identifier needs a transaction of its own.
+   * identifier needs a transaction of its own. The field is folded at each space.
    */
   default Optional<String> identifier(Claim claim) {
     return Optional.empty();

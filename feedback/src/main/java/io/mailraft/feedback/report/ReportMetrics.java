@@ -16,7 +16,7 @@ public final class ReportMetrics {
     TRUSTED,
     /** Assigned to a delivery. */
     UNTRUSTED,
-    /** Without a valid identifier, or about a message without a timeline. */
+    /** Without a valid identifier, or without a timeline and without a token in its place. */
     UNASSIGNED
   }
 

@@ -150,7 +150,10 @@ public final class ReportProcessor {
           "too many reports about delivery " + path.get().message() + ", send it later");
     }
     Optional<Subject> subject = path.isPresent() ? currentSubject(path.get()) : Optional.empty();
-    if (subject.isEmpty()) {
+    Optional<ComplaintToken> token =
+        path.filter(_ -> subject.isEmpty() && kind.equals(Optional.of(ReportKind.COMPLAINT_REPORT)))
+            .flatMap(found -> returnPaths.token(identifier, found));
+    if (subject.isEmpty() && token.isEmpty()) {
       requireDiskSpace();
       if (!postmasterLimiter.admit(InetAddress.ofLiteral(envelope.getOrigin()))) {
         throw new QueueException(
@@ -180,9 +183,19 @@ public final class ReportProcessor {
                     && reporters.hasTrustedSignature(current.trusted(), beginning, body)
                     && (read.kind() != ReportKind.COMPLAINT_REPORT
                         || ReporterCheck.isForOperator(current, recipient, beginning))));
-    recorder.record(subject.get().message(), subject.get().delivery(), recipient, read, trusted);
+    if (token.isPresent()) {
+      recorder.lateComplaint(token.get(), read, trusted);
+    } else {
+      recorder.record(subject.get().message(), subject.get().delivery(), recipient, read, trusted);
+    }
     metrics.count(
         read.kind(), trusted ? ReportMetrics.Result.TRUSTED : ReportMetrics.Result.UNTRUSTED);
+    if (token.isPresent()) {
+      return report.isPresent()
+          ? token.get().message()
+          : forwarder.forward(
+              mail, new Target(current.postmaster(), "", ""), Relation.KNOWN_DELIVERY);
+    }
     Optional<String> next = nextRecipient(current, subject.get(), read, report.isPresent());
     if (next.isEmpty()) {
       return subject.get().message().id();

@@ -3,7 +3,9 @@ package io.mailraft.feedback.report;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.AddReport;
+import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.ReportKind;
@@ -19,6 +21,8 @@ import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.router.EmailAddresses;
+import io.mailraft.runtime.flow.AccountIds;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Recorder of reports: adds them to the timeline of their delivery, and the recipient to the
- * suppression list if the cluster document says so. A repeated report has no second effect.
+ * suppression list if the cluster document says so. A repeated report has no second effect on a
+ * timeline.
  */
 public final class ReportRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(ReportRecorder.class);
@@ -106,11 +111,44 @@ public final class ReportRecorder {
       return; // An entry would show the address to the account.
     }
     String account = SuppressionAccounts.of(message.envelope());
-    if (report.kind() == ReportKind.COMPLAINT_REPORT) {
+    if (report.kind() == ReportKind.COMPLAINT_REPORT && !known) {
+      lateComplaint(ComplaintToken.of(message, delivery), report, trusted);
+    } else if (report.kind() == ReportKind.COMPLAINT_REPORT) {
       suppression.addComplaint(recipient, message.envelope(), id);
     } else if (unknown) {
       suppression.add(suppression.unknownRecipient(recipient, account, id).stream().toList());
     }
+  }
+
+  /**
+   * Records a complaint about a message without a timeline. A repeated one adds another event, but
+   * the rules for harmful senders count its mailbox once.
+   */
+  void lateComplaint(ComplaintToken token, ParsedReport report, boolean trusted)
+      throws QueueException {
+    String id = token.message().toString();
+    // The entry comes first, because only this step can be repeated without an effect.
+    suppression.addComplaint(token.recipient(), token.account(), token.ofList(), id);
+    queue.addClusterEvent(
+        AddClusterEvent.newBuilder()
+            .setKind(ClusterEventKind.LATE_COMPLAINT)
+            .setAccount(AccountIds.name(token.account()))
+            .setAccountId(token.owned() ? token.account() : "")
+            .setRecipient(token.recipient())
+            .setRecipientDomain(EmailAddresses.domainOf(token.recipient()).orElse(""))
+            .setDomain(token.senderDomain())
+            .setZone(token.zone())
+            .setMessage(id)
+            .setText(report.reply())
+            .setTrusted(trusted)
+            .build());
+    LOG.info(
+        "complaint received without a timeline id={} seq={} recipient={} host={} trusted={}",
+        id,
+        token.seq(),
+        token.recipient(),
+        report.host(),
+        trusted);
   }
 
   /** Classifies a bounce like the reply to RCPT for its final recipient. */

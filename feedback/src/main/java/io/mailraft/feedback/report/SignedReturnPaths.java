@@ -1,5 +1,7 @@
 package io.mailraft.feedback.report;
 
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.feedback.ReportSettings;
@@ -32,6 +34,9 @@ public final class SignedReturnPaths implements ReturnPaths {
 
   /** Validity from the time at which the message was to be sent. Complaints can take weeks. */
   private static final int VALID_DAYS = 60;
+
+  /** Part of a token that fits into a line of a header (RFC 5322 2.1.1). */
+  private static final int WORD_CHARS = 76;
 
   private final CurrentSettings document;
   private final GeneratedKey key;
@@ -82,12 +87,27 @@ public final class SignedReturnPaths implements ReturnPaths {
     if (own.isEmpty() && claim.message().signing().foreignFrom()) {
       return Optional.empty();
     }
-    return identifier(claim).map(local -> local + '@' + own.orElse(current.get().domain()));
+    return localPart(claim).map(local -> local + '@' + own.orElse(current.get().domain()));
   }
 
-  /** The identifier is the local part of the return path, also for mail that has none. */
+  /**
+   * The identifier begins with the local part of the return path, also for mail that has none. A
+   * semicolon and a {@link ComplaintToken} follow, except for a blind copy, which counts for no
+   * account.
+   */
   @Override
   public Optional<String> identifier(Claim claim) {
+    Optional<String> local = localPart(claim);
+    Optional<byte[]> sealing = key.get();
+    if (local.isEmpty() || sealing.isEmpty() || claim.isCopy()) {
+      return local;
+    }
+    String token = ComplaintToken.of(claim).seal(sealing.get());
+    return Optional.of(
+        local.get() + "; " + String.join(" ", Splitter.fixedLength(WORD_CHARS).split(token)));
+  }
+
+  private Optional<String> localPart(Claim claim) {
     Optional<byte[]> signing = key.get();
     if (signing.isEmpty()
         || document.get().flatMap(ClusterDocumentSettings::reports).isEmpty()
@@ -164,15 +184,26 @@ public final class SignedReturnPaths implements ReturnPaths {
    * @throws QueueException if the text may be valid, but this node does not have the key now
    */
   Optional<ReturnPath> verify(String identifier) throws QueueException {
+    int end = identifier.indexOf(';');
+    String local = end < 0 ? identifier : identifier.substring(0, end);
     Optional<byte[]> current = key.get();
     if (current.isEmpty()
         && document.get().flatMap(ClusterDocumentSettings::reports).isPresent()
-        && ReturnPath.PATTERN.matcher(AsciiCase.lower(identifier)).matches()) {
+        && ReturnPath.PATTERN.matcher(AsciiCase.lower(local)).matches()) {
       throw new QueueException(
           QueueException.Reason.BUSY, "reports cannot be checked now, send it later");
     }
     return current
-        .flatMap(verifying -> ReturnPath.verify(identifier, verifying))
+        .flatMap(verifying -> ReturnPath.verify(local, verifying))
         .filter(path -> !isExpired(path));
+  }
+
+  /** Returns the token in an identifier; empty if it has none for this delivery. */
+  Optional<ComplaintToken> token(String identifier, ReturnPath path) {
+    String text =
+        CharMatcher.whitespace().removeFrom(identifier.substring(identifier.indexOf(';') + 1));
+    return key.get()
+        .flatMap(opening -> ComplaintToken.open(text, opening))
+        .filter(token -> token.message().equals(path.message()) && token.seq() == path.seq());
   }
 }

@@ -94,7 +94,15 @@ final class SignedReturnPathsTest {
       assertThat(paths.of(claim("relay", "shop@example.com", Duration.ZERO))).isEmpty();
 
       String local = first.substring(0, first.indexOf('@'));
-      assertThat(paths.identifier(claim("relay", "", Duration.ofDays(2)))).contains(local);
+      Claim relayed = claim("relay", "", Duration.ofDays(2));
+      String identifier = paths.identifier(relayed).orElseThrow();
+      assertThat(identifier).startsWith(local + "; ").doesNotContain("@", "example");
+      ReturnPath path = paths.verify(identifier).orElseThrow();
+      assertThat(paths.token(identifier, path)).contains(ComplaintToken.of(relayed));
+      assertThat(paths.token(local, path)).isEmpty();
+      assertThat(paths.token(identifier.replace("; ", "; AAAA"), path)).isEmpty();
+      assertThat(paths.token(identifier, new ReturnPath(path.message(), 8, path.lastDay())))
+          .isEmpty();
       now.set(NOON.plus(Duration.ofDays(60)));
       assertThat(paths.check(local)).isEqualTo(Validity.VALID);
       now.set(NOON.plus(Duration.ofDays(61)));

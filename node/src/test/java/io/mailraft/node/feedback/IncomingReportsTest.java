@@ -41,7 +41,10 @@ import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.URLConnection;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
@@ -759,6 +762,67 @@ class IncomingReportsTest {
                 .getSum()
                 .getComplained())
         .isEqualTo(8);
+  }
+
+  @Test
+  void complaints_count_and_suppress_after_the_timeline_was_deleted(@TempDir Path directory)
+      throws Exception {
+    TestNode shared = node;
+    ClusterGrpc.ClusterBlockingStub sharedCluster = cluster;
+    try (TestNode forgetful =
+        TestNode.in(directory)
+            .http("anonymous: [send, read, operate]")
+            .start(
+                """
+                reportListener: { $LISTEN }
+                queue: { uploadTimeout: 1s, timeline: { keep: 3s } }
+                reports: { domain: bounces.example.com, postmaster: postmaster@example.com, trusted: [127.0.0.0/8] }
+                senders: { automation: [{ when: complaints, above: 10%, minimum: 3, do: suspend }] }
+                suppression: { complaints: 365d }
+                """)) {
+      node = forgetful;
+      cluster = adminStub(ClusterGrpc.ClusterBlockingStub.class);
+      complainLate();
+    } finally {
+      node = shared;
+      cluster = sharedCluster;
+    }
+  }
+
+  private void complainLate() throws Exception {
+    String key = addAccount("late");
+    List<String> messages = deliverAll(key, "late", "eve", "Eve+1", "bob");
+    for (String message : messages) {
+      String path = "/v1/messages/" + field(message, "X-Mailraft-Delivery").substring(7, 25);
+      Await.until(
+          TIMEOUT, "the deletion", () -> node.http().withKey(key).get(path).statusCode() == 404);
+    }
+    complain(complaint(messages.get(0)));
+    assertThat(node.http().withKey(key).get("/v1/suppressions").body())
+        .contains("eve@late.example", "complaint");
+    complain(complaint(messages.get(0)));
+    complain(complaint(messages.get(1)));
+    Await.until(TIMEOUT, "the alert", () -> !actions("late").isEmpty());
+    assertThat(actions("late")).singleElement().asString().startsWith("alert ").contains("1 of 3");
+
+    URLConnection stream = node.http().request("/v1/events").build().uri().toURL().openConnection();
+    stream.setRequestProperty("Authorization", "Bearer " + key);
+    stream.setReadTimeout((int) TIMEOUT.toMillis());
+    try (BufferedReader events =
+        new BufferedReader(
+            new InputStreamReader(stream.getInputStream(), StandardCharsets.UTF_8))) {
+      complain(complaint(messages.get(2)));
+      assertThat(events.lines().limit(20).filter(line -> line.contains("bob@late")).findFirst())
+          .hasValueSatisfying(event -> assertThat(event).contains("\"type\":\"complained\""));
+    }
+    Await.until(
+        TIMEOUT,
+        "the suspension",
+        () ->
+            actions("late").stream()
+                .anyMatch(action -> action.startsWith("suspend ") && action.contains("2 of 3")));
+    assertThat(reports("trusted")).isEqualTo(4);
+    assertThat(reports("unassigned")).isZero();
   }
 
   @ParameterizedTest

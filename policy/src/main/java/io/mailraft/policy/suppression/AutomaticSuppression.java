@@ -149,18 +149,22 @@ public final class AutomaticSuppression implements OutcomeSink {
    */
   public void addComplaint(String recipient, Envelope envelope, String message)
       throws QueueException {
+    boolean ofList = envelope.getListFields() || !envelope.getUnsubscribeList().isEmpty();
+    addComplaint(recipient, SuppressionAccounts.of(envelope), ofList, message);
+  }
+
+  /**
+   * Like {@link #addComplaint(String, Envelope, String)}, for a message whose envelope is gone.
+   *
+   * @param account id of the account of the message; empty if none
+   */
+  public void addComplaint(String recipient, String account, boolean ofList, String message)
+      throws QueueException {
     SuppressionSettings current = settings.get();
-    boolean onlyLists =
-        (envelope.getListFields() || !envelope.getUnsubscribeList().isEmpty())
-            && !current.listComplaintsStopAllMail();
+    boolean onlyLists = ofList && !current.listComplaintsStopAllMail();
     if (onlyLists || current.complaints().isPresent()) {
       Suppression entry =
-          entry(
-              recipient,
-              SuppressionAccounts.of(envelope),
-              SuppressionEntry.COMPLAINT,
-              message,
-              current.complaints());
+          entry(recipient, account, SuppressionEntry.COMPLAINT, message, current.complaints());
       add(
           List.of(entry.toBuilder().setList(onlyLists ? ListNames.ANY : "").build()),
           Author.RECIPIENT);

@@ -8,6 +8,7 @@ import io.mailraft.api.log.TrimCounts;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredEventOrBuilder;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.api.stored.StoredTallies;
@@ -180,12 +181,33 @@ public final class CountJournal {
     return trusted;
   }
 
-  /** Counts an unsubscription whose message is no longer known. Ignores other events. */
+  /**
+   * Counts an unsubscription or a complaint whose message is no longer known. Ignores other events.
+   */
   public void add(AddClusterEvent event, Batch batch) {
     if (event.getKind() == ClusterEventKind.LATE_UNSUBSCRIBE) {
       tally(Envelope.newBuilder().setUser(event.getAccountId()).build(), "", "", "", batch)
           .counts()
           .add(Counter.UNSUBSCRIBED, 1);
+    } else if (event.getKind() == ClusterEventKind.LATE_COMPLAINT) {
+      Envelope envelope =
+          Envelope.newBuilder()
+              .setUser(event.getAccountId())
+              .setSenderDomain(event.getDomain())
+              .build();
+      StoredDelivery delivery =
+          StoredDelivery.newBuilder()
+              .setAddress(event.getRecipient())
+              .setDomain(event.getRecipientDomain())
+              .build();
+      OpenTally tally = tally(envelope, event.getZone(), "", "", batch);
+      tally.counts().add(Counter.COMPLAINED, 1);
+      int kinds = Evidence.COMPLAINT.bit();
+      tally.witness(delivery, StoredEvent.getDefaultInstance(), kinds);
+      if (event.getTrusted()) {
+        tally.witness(
+            delivery, StoredEvent.getDefaultInstance(), countTrusted(tally.counts(), kinds));
+      }
     }
   }
 
