@@ -2,6 +2,7 @@ package io.mailraft.node.adapter;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.receiver.AutomationRule;
+import io.mailraft.config.receiver.AutomationRule.Action;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.delivery.reply.RefusalListener;
@@ -45,7 +46,7 @@ public final class RefusalAdapter implements RefusalListener {
     queue
         .actions()
         .onRefusal(
-            withDuration(refusal.rule()),
+            rule(refusal),
             refusal.zone(),
             refusal.site(),
             nameInCluster(refusal.source()),
@@ -72,6 +73,30 @@ public final class RefusalAdapter implements RefusalListener {
   @Override
   public void onAttempt(AutomationRule rule, String zone, String site, Optional<String> failure) {
     queue.actions().onAttempt(rule, zone, site, failure);
+  }
+
+  /**
+   * A receiver limits a new address long before it limits the established ones. A lower rate for
+   * the zone would also delay their mail, and would fall further with each refusal of the new one.
+   * The pause lasts for the day, so that the retries leave from the others.
+   */
+  private AutomationRule rule(Refusal refusal) {
+    AutomationRule rule = withDuration(refusal.rule());
+    boolean onlyNewSource =
+        rule.action() == Action.SLOW_DOWN
+            && refusal.sender().isEmpty()
+            && queue
+                .warmUps()
+                .hasEstablishedAlternative(refusal.source(), refusal.zone(), refusal.site());
+    return onlyNewSource
+        ? new AutomationRule(
+            rule.when(),
+            rule.times(),
+            rule.within(),
+            Action.PAUSE_SOURCE,
+            Optional.of(queue.warmUps().restOfDay()),
+            rule.zone())
+        : rule;
   }
 
   private AutomationRule withDuration(AutomationRule rule) {

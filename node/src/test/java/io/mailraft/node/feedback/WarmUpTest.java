@@ -2,9 +2,13 @@ package io.mailraft.node.feedback;
 
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.mailraft.api.admin.AutomaticAction;
+import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.ListWarmUpsRequest;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.WarmUpStatus;
 import io.mailraft.api.admin.WarmUpsGrpc;
 import io.mailraft.api.client.AdminException;
@@ -14,6 +18,7 @@ import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.SessionPoint;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import java.net.http.HttpResponse;
@@ -22,7 +27,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -174,6 +182,60 @@ class WarmUpTest {
     assertThat(lowered.getLimit()).isEqualTo(50);
     assertThat(lowered.getReason()).endsWith("10 permanent failures with 10 messages sent");
     assertThat(node.http().get("/metrics").body()).contains("mailraft_warmups_lowered 1");
+  }
+
+  @Test
+  void rate_limits_of_a_new_address_do_not_slow_down_an_established_one() throws Exception {
+    Map<Long, String> names = new ConcurrentHashMap<>();
+    SinkScript script =
+        point -> {
+          if (point.stage() == SessionStage.EHLO) {
+            names.put(point.connection(), point.argument());
+          }
+          return point.stage() == SessionStage.RCPT
+                  && names.getOrDefault(point.connection(), "").equals("new.example")
+              ? SinkAction.reply(
+                  "451 4.7.28 Unusual rate of mail from your IP address, rate limited")
+              : SinkAction.PROCEED;
+        };
+    sink =
+        SmtpSink.start(
+            SmtpSink.Options.of(message -> recipients.addAll(message.recipients()))
+                .withScript(script));
+    node =
+        TestNode.in(directory)
+            .node("addresses: [127.0.0.11, 127.0.0.12]")
+            .start(
+                """
+                delivery: { retry: [1s] }
+                zones:
+                  default:
+                    host: 127.0.0.1
+                    port: %d
+                    pool:
+                      - { address: 127.0.0.11, name: old.example }
+                      - { address: 127.0.0.12, name: new.example, weight: 9, warmup: { perDay: [5000, 5000] } }
+                """
+                    .formatted(sink.port()));
+    for (int i = 0; i < 30; i++) {
+      var _ = send("user", "large.example", 5);
+    }
+    Await.until(TIMEOUT, "an action starts", () -> !actions().isEmpty());
+
+    assertThat(actions())
+        .extracting(AutomaticAction::getAction, AutomaticAction::getSource)
+        .containsExactly(tuple("pause_source", "127.0.0.12"));
+    Await.until(TIMEOUT, "all mail arrives", () -> arrived("large.example") == 150);
+  }
+
+  private List<AutomaticAction> actions() {
+    try {
+      return node.admin()
+          .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), TIMEOUT)
+          .getActionsList();
+    } catch (AdminException e) {
+      throw new AssertionError(e);
+    }
   }
 
   @Test

@@ -7,8 +7,10 @@ import io.mailraft.api.stored.StoredWarmUp;
 import io.mailraft.api.stored.StoredWarmUpDay;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.receiver.ReceiverAction;
+import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.WarmUp;
 import io.mailraft.config.zone.WarmUpKey;
+import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
@@ -17,6 +19,7 @@ import io.mailraft.queue.grants.WarmUpSteps;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.statistics.WarmUpDay.Decision;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -329,6 +332,38 @@ public final class WarmUps {
         .value(WarmUpResults.NAMESPACE, WarmUpResults.key(today(), key))
         .map(results -> status.toBuilder().setSent(results.getTotal().getSent()).build())
         .orElse(status);
+  }
+
+  /**
+   * Returns whether a source has a daily limit at a site, while another source of the zone has no
+   * limit there. Does not block.
+   *
+   * @param site MX host, or {@code *.} and a domain
+   */
+  public boolean hasEstablishedAlternative(String source, String zone, String site) {
+    ClusterDocumentSettings settings = settings();
+    ZoneConfig config = settings.zones().get(zone);
+    if (config == null) {
+      return false;
+    }
+    String receiver = settings.warmUpReceiver(zone, site);
+    List<PoolSource> pool = config.pool().sources();
+    return pool.stream().anyMatch(one -> one.id().equals(source) && isLimited(one, receiver))
+        && pool.stream().anyMatch(one -> !isLimited(one, receiver));
+  }
+
+  /** Returns the time until the next daily decision, rounded up to whole hours. */
+  public Duration restOfDay() {
+    long millis = CountStore.DAY_MILLIS - clock.millis() % CountStore.DAY_MILLIS;
+    return Duration.ofHours(Math.ceilDiv(millis, Duration.ofHours(1).toMillis()));
+  }
+
+  private boolean isLimited(PoolSource source, String receiver) {
+    WarmUpKey key = new WarmUpKey(source.id(), receiver);
+    return source
+        .warmUp()
+        .filter(one -> steps.get().limit(key, one, today()).isPresent())
+        .isPresent();
   }
 
   /** Returns a warm-up without its sent mail; empty if the source has none. Does not block. */
