@@ -123,7 +123,7 @@ final class ModuleRules {
               api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
               queue.health queue.model queue.operation queue.raft queue.raft.auth queue.raft.host
               queue.raft.member queue.recovery queue.replica queue.shard queue.shard.claim
-              queue.shard.row queue.store queue.submit delivery delivery.content
+              queue.shard.row queue.statistics queue.store queue.submit delivery delivery.content
               delivery.dns delivery.engine delivery.outcome delivery.reach delivery.reply
               delivery.route delivery.tls security security.account security.auth security.domain security.join
               security.secrets policy policy.hook policy.hook.plugin policy.http policy.poison
