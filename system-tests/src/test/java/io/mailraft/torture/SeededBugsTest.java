@@ -36,28 +36,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SeededBugsTest {
   private static final long SEED = 7;
 
-  /** One bug each for lost, duplicated and changed mail, and for replicas that differ. */
-  private static final Set<SeededBug> MAIN_BUGS =
-      Set.of(
-          SeededBug.NO_FSYNC,
-          SeededBug.DROP_OUTCOME,
-          SeededBug.CORRUPT_BODY,
-          SeededBug.CLOCK_IN_APPLY);
-
   private static Tier tier(SeededBug bug) {
     BugScenario scenario = BugScenario.of(bug);
     if (scenario.load() == LoadKind.SMTP) {
-      return MAIN_BUGS.contains(bug) ? Tier.FAULT : Tier.QUEUE_BUGS;
+      return Tier.QUEUE_BUGS;
     }
     return scenario.plan().faults().isEmpty() ? Tier.APPLICATION_BUGS : Tier.SICK_NODE_BUGS;
   }
 
   private static Stream<SeededBug> bugsOf(Tier tier) {
     return Stream.of(SeededBug.values()).filter(bug -> tier(bug) == tier);
-  }
-
-  static Stream<SeededBug> mainBugs() {
-    return bugsOf(Tier.FAULT);
   }
 
   static Stream<SeededBug> queueBugs() {
@@ -85,18 +73,11 @@ class SeededBugsTest {
     return result;
   }
 
-  @InTier(Tier.FAULT)
-  @ParameterizedTest
-  @MethodSource("mainBugs")
-  void the_main_checks_find_their_bugs(SeededBug bug) throws Exception {
-    assertFound(bug);
-  }
-
   @InTier(Tier.QUEUE_BUGS)
   @RunsAlone
   @ParameterizedTest
   @MethodSource("queueBugs")
-  void the_checks_find_other_bugs_of_the_queue(SeededBug bug) throws Exception {
+  void the_checks_find_bugs_of_the_queue(SeededBug bug) throws Exception {
     assertFound(bug);
   }
 
