@@ -24,7 +24,7 @@ final class WarmUpDay {
   /** Accounts whose own counts are stored: those with the worst results. */
   static final int ACCOUNTS_MAX = 16;
 
-  /** A source is shared if the other accounts have sent one in so many of its messages. */
+  /** A source counts as shared if the other accounts have sent 1 in this many messages. */
   private static final int SHARED_FROM = 10;
 
   private final Results total;
