@@ -36,7 +36,7 @@ public final class LogCheck {
               "shard rejected outcomes",
               "outcome dropped",
               // The effects of faults on a task of a shard have the level WARN.
-              "ERROR PeriodicTasks periodic task failed, retrying task=shard-",
+              "ERROR \\S*PeriodicTasks periodic task failed, retrying task=shard-",
               "claim scheduler failed",
               "lease request failed",
               "passing claims to delivery failed",

@@ -35,9 +35,9 @@ class LogCheckTest {
     Files.write(
         log,
         List.of(
-            "WARN  PeriodicTasks periodic task failed, retrying task=shard-0-expiry failures=60"
+            "WARN  i.m.r.task.PeriodicTasks periodic task failed, retrying task=shard-0-expiry failures=60"
                 + " error=\"io.x.StoreException: closed\"",
-            "ERROR PeriodicTasks periodic task failed, retrying task=shard-12-requeueing failures=1"
+            "ERROR i.m.r.task.PeriodicTasks periodic task failed, retrying task=shard-12-requeueing failures=1"
                 + " error=\"java.lang.IllegalStateException\"",
             "ERROR ShardLeader claim scheduler failed, retrying group=shard-0"));
     assertThat(LogCheck.internalErrors(log))
