@@ -45,7 +45,12 @@ public final class AotTraining {
 
   private static final int BODY_BYTES_MAX = 100_000;
   private static final long SEED = 1;
+
+  /** Longest time without progress. The whole run has no limit, because machines can be slow. */
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  /** Time for a JVM to write its cache. It needs a minute at most if it has a core of its own. */
+  private static final Duration CACHE_TIMEOUT = Duration.ofMinutes(30);
 
   private AotTraining() {}
 
@@ -114,16 +119,18 @@ public final class AotTraining {
       LoadClient.Options options =
           LoadClient.Options.of(targets, SESSIONS, messages, SEED)
               .withBodyBytesMax(BODY_BYTES_MAX)
+              .withMessageTimeMax(TIMEOUT)
+              .withReplyTimeout(TIMEOUT.dividedBy(2))
               .withTls(tls);
       try (LoadClient load = LoadClient.start(options, deliveryLedger)) {
-        int failed = load.await(TIMEOUT);
+        int failed = load.awaitWhileProgressing(TIMEOUT);
         if (failed > 0) {
           throw new IOException(failed + " messages were not accepted");
         }
       }
       // The JVM of n1 creates the cache when it exits.
       for (NodeProcess node : cluster.nodes()) {
-        int status = node.stop(TIMEOUT);
+        int status = node.stop(CACHE_TIMEOUT);
         if (status != 0) {
           throw new IOException(node.id() + " exited with status " + status);
         }
@@ -210,7 +217,7 @@ public final class AotTraining {
             .redirectError(ProcessBuilder.Redirect.DISCARD);
     command.environment().put("MAILRAFT_JAVA_OPTS", "-XX:AOTCacheOutput=" + cache);
     Process process = command.start();
-    if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+    if (!process.waitFor(CACHE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
       process.destroyForcibly();
       throw new TimeoutException("mailraft status did not end");
     }

@@ -117,6 +117,7 @@ public final class LoadClient implements AutoCloseable {
   private final DeliveryLedger deliveryLedger;
   private final List<Target> targets;
   private final AtomicInteger next = new AtomicInteger();
+  private final AtomicInteger acceptedCount = new AtomicInteger();
   private final AtomicInteger failed = new AtomicInteger();
   private final List<Thread> workers = new ArrayList<>();
   private final CountDownLatch done;
@@ -160,6 +161,27 @@ public final class LoadClient implements AutoCloseable {
       throw new IllegalStateException("internal error in a load session", internalError.get());
     }
     return failed.get();
+  }
+
+  /**
+   * Waits like {@link #await}, but for as long as the nodes accept messages.
+   *
+   * @throws TimeoutException if no message was accepted during a whole interval
+   */
+  public int awaitWhileProgressing(Duration interval)
+      throws InterruptedException, TimeoutException {
+    int before = acceptedCount.get();
+    while (!done.await(interval.toNanos(), TimeUnit.NANOSECONDS)) {
+      int now = acceptedCount.get();
+      if (now == before) {
+        throw new TimeoutException(
+            "no message accepted for %d s, after %d of %d; last error: %s"
+                .formatted(
+                    interval.toSeconds(), now, options.messages(), lastRefusal.orElse("none")));
+      }
+      before = now;
+    }
+    return await(Duration.ZERO);
   }
 
   /** Returns the last rejection or connection error of any session, as text. */
@@ -234,6 +256,7 @@ public final class LoadClient implements AutoCloseable {
         case SmtpClientSession.Submitted.Accepted accepted -> {
           deliveryLedger.accepted(
               testMessage, target.node(), Duration.ofNanos(System.nanoTime() - startNanos));
+          acceptedCount.incrementAndGet();
           yield Optional.of(true);
         }
         case SmtpClientSession.Submitted.Refused refused -> {

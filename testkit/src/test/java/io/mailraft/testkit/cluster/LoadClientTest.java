@@ -1,6 +1,7 @@
 package io.mailraft.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SessionStage;
@@ -10,6 +11,7 @@ import io.mailraft.testkit.SmtpSink;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +50,25 @@ class LoadClientTest {
     assertThat(report.acceptedMessages()).isEqualTo(MESSAGES);
     assertThat(report.delivered()).isEqualTo(report.acceptedDeliveries());
     assertThat(report.duplicates()).isZero();
+  }
+
+  @Test
+  void stops_waiting_if_no_message_is_accepted() throws Exception {
+    AtomicInteger dots = new AtomicInteger();
+    SinkScript script =
+        point ->
+            point.stage() == SessionStage.DOT && dots.incrementAndGet() > 3
+                ? SinkAction.HANG
+                : SinkAction.PROCEED;
+    try (SmtpSink sink = sink(script);
+        LoadClient load =
+            LoadClient.start(LoadClient.Options.of(only(sink), 1, MESSAGES, 42), deliveryLedger)) {
+      Await.until(TIMEOUT, "the sink hangs", () -> dots.get() > 3);
+
+      assertThatThrownBy(() -> load.awaitWhileProgressing(Duration.ofMillis(50)))
+          .isInstanceOf(TimeoutException.class)
+          .hasMessageContaining("after 3 of 200");
+    }
   }
 
   @Test
