@@ -53,6 +53,8 @@
     <mailraft.compiler.fork>true</mailraft.compiler.fork>
     <!-- Java for steps of the build: that of the toolchain, or that of Maven if it is new enough. -->
     <mailraft.java>java</mailraft.java>
+    <!-- The Corretto provider has one jar for each platform. If its library cannot be loaded, the JDK signs. -->
+    <mailraft.native.classifier>linux-x86_64</mailraft.native.classifier>
 
     <acme4j.version>4.0.0</acme4j.version>
     <angus-mail.version>2.0.5</angus-mail.version>
@@ -480,8 +482,7 @@
         <groupId>software.amazon.cryptools</groupId>
         <artifactId>AmazonCorrettoCryptoProvider</artifactId>
         <version>${corretto-crypto-provider.version}</version>
-        <!-- On other platforms its library cannot be loaded, and the JDK signs. -->
-        <classifier>linux-x86_64</classifier>
+        <classifier>${mailraft.native.classifier}</classifier>
       </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>
@@ -833,6 +834,17 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <mailraft.native.classifier>linux-aarch_64</mailraft.native.classifier>
+      </properties>
+    </profile>
     <!-- Compiles without static analysis. -->
     <profile>
       <id>quick</id>

@@ -27,7 +27,7 @@
     <dependency>
       <groupId>software.amazon.cryptools</groupId>
       <artifactId>AmazonCorrettoCryptoProvider</artifactId>
-      <classifier>linux-x86_64</classifier>
+      <classifier>${mailraft.native.classifier}</classifier>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.condition.OS;
 /** Selection of the native algorithms. */
 class NativeCryptographyTest {
   @Test
-  @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
+  @EnabledOnOs(
+      value = OS.LINUX,
+      architectures = {"amd64", "aarch64"})
   void only_aes_gcm_becomes_the_default() throws Exception {
     NativeCryptography.preferAesGcm();
     assertThat(Cipher.getInstance("AES/GCM/NoPadding").getProvider().getInfo())
