@@ -23,8 +23,8 @@ final class AccessRefusalTest {
     return Stream.of(
         Arguments.of(
             "access: {user: x}",
-            "f:1: access.user: unknown key; known here: usersFile, remember,"
-                + " failuresPerAddress, failuresPerAccount, failuresWithin, checksAtOnce"),
+            "f:1: access.user: unknown key; known here: usersFile, loginCacheTime,"
+                + " failuresPerAddress, failuresPerAccount, failuresWithin, maxPasswordChecks"),
         Arguments.of(
             "access: {usersFile: \"\"}", "f:1: access.usersFile: is empty; expected a path"),
         Arguments.of(
@@ -48,7 +48,8 @@ final class AccessRefusalTest {
             "f:2: smtp.listen: 0.0.0.0:25 is beyond loopback and would serve everyone; set allow to"
                 + " the client networks, like allow: [192.0.2.0/24], or require accounts:"
                 + " auth: { required: true }"),
-        Arguments.of("access: {remember: 0s}", "f:1: access.remember: 0s is not in 1s to 1h"),
+        Arguments.of(
+            "access: {loginCacheTime: 0s}", "f:1: access.loginCacheTime: 0s is not in 1s to 1h"),
         Arguments.of(
             "access: {failuresPerAddress: 0}",
             "f:1: access.failuresPerAddress: 0 is not in 1 to 1000000"),
@@ -58,7 +59,8 @@ final class AccessRefusalTest {
         Arguments.of(
             "access: {failuresWithin: 2d}", "f:1: access.failuresWithin: 2d is not in 1s to 1d"),
         Arguments.of(
-            "access: {checksAtOnce: 65}", "f:1: access.checksAtOnce: 65 is not in 1 to 64"),
+            "access: {maxPasswordChecks: 65}",
+            "f:1: access.maxPasswordChecks: 65 is not in 1 to 64"),
         Arguments.of(
             "http: {anonymous: [send, admin]}",
             "f:1: http.anonymous: admin is only for accounts; \"mailraft account add --role admin"

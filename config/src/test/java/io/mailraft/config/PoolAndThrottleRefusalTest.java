@@ -92,13 +92,12 @@ final class PoolAndThrottleRefusalTest {
         "pool: [{address: 192.0.2.1, warmup: {start: 2026-01-01, perDay: [50, 500, 100]}}]|"
             + "pool[0].warmup.perDay: 100 comes after 500; limits must not decrease",
         "ipv6: always|ipv6: 'always' is not one of auto, prefer, never",
-        "poolHash: recipient_domain|poolHash: 'recipient_domain' is not one of none, from,"
-            + " recipient-domain",
-        "throttle: fast|throttle: 'fast' is not a rate; write a number of 1 to 1000000000 and"
+        "poolHash: from|poolHash: 'from' is not one of none, sender, recipient_domain",
+        "rate: fast|rate: 'fast' is not a rate; write a number of 1 to 1000000000 and"
             + " second, minute, hour or day, like 600/minute",
-        "throttle: 0/second|throttle: '0/second' is not a rate; write a number of 1 to 1000000000"
+        "rate: 0/second|rate: '0/second' is not a rate; write a number of 1 to 1000000000"
             + " and second, minute, hour or day, like 600/minute",
-        "throttle: {rate: 1/second}|throttle: expected one value, found keys and values"
+        "rate: {rate: 1/second}|rate: expected one value, found keys and values"
       })
   void a_zone_that_cannot_be_used_is_refused(String key, String message) {
     assertRefused("zones:\n  eu:\n    " + key + "\n", "f:3: zones.eu." + message);
@@ -289,7 +288,7 @@ final class PoolAndThrottleRefusalTest {
             pool:
               - { address: 192.0.2.10, weight: 3 }
               - { address: 192.0.2.10, wieght: 3 }
-            throttle: 100
+            rate: 100
         receivers:
           default: { burst: 3 }
         """,
@@ -297,7 +296,7 @@ final class PoolAndThrottleRefusalTest {
         f:1: version: 'soon' is not a version; keep the number that "mailraft config get" printed
         f:6: zones.bulk.pool[1].wieght: unknown key; did you mean weight?
         f:6: zones.bulk.pool[1].address: 192.0.2.10 is already in this pool, in line 5; to use it more often, increase its weight
-        f:7: zones.bulk.throttle: '100' is not a rate; write a number of 1 to 1000000000 and second, minute, hour or day, like 600/minute
+        f:7: zones.bulk.rate: '100' is not a rate; write a number of 1 to 1000000000 and second, minute, hour or day, like 600/minute
         f:9: receivers.default.burst: needs a rate; set rate too\
         """
             .stripIndent());

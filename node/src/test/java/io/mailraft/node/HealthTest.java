@@ -52,11 +52,11 @@ class HealthTest {
             .start(
                 """
                 access: { usersFile: '%s' }
-                zones: { default: { $SINK, clientCertificate: client } }
+                zones: { default: { $SINK, clientCertificateSecret: client } }
                 """
                     .formatted(users))) {
       node.awaitProblem(
-          "warning credential: The secret client of zones.default.clientCertificate is missing");
+          "warning credential: The secret client of zones.default.clientCertificateSecret is missing");
       assertThat(node.problems()).hasSize(1);
 
       Instant soon = inDays(3);

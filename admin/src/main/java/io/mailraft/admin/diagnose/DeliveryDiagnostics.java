@@ -324,7 +324,7 @@ public final class DeliveryDiagnostics {
       String zone = entry.substring(zones.length());
       return "limited"
           + Optional.ofNullable(assignment.settings().zones().get(zone))
-              .flatMap(found -> found.throttle())
+              .flatMap(found -> found.rate())
               .map(rate -> " to " + rate)
               .orElse("")
           + " by zone "

@@ -139,12 +139,13 @@ public record ClusterDocumentSettings(
       zone.security()
           .login()
           .flatMap(ZoneSecurity.Login::oauth2)
-          .flatMap(ZoneSecurity.OAuth2::refreshToken)
+          .flatMap(ZoneSecurity.OAuth2::refreshTokenSecret)
           .ifPresent(
-              token -> names.put("zones." + zone.name() + ".auth.oauth2.refreshToken", token));
+              token ->
+                  names.put("zones." + zone.name() + ".auth.oauth2.refreshTokenSecret", token));
       zone.security()
-          .clientCertificate()
-          .ifPresent(name -> names.put("zones." + zone.name() + ".clientCertificate", name));
+          .clientCertificateSecret()
+          .ifPresent(name -> names.put("zones." + zone.name() + ".clientCertificateSecret", name));
       List<PoolSource> pool = zone.pool().sources();
       for (int i = 0; i < pool.size(); i++) {
         String key = "zones." + zone.name() + ".pool[" + i + "].proxy.auth.secret";

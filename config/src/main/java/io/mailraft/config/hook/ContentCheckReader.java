@@ -117,7 +117,7 @@ final class ContentCheckReader {
             section.selection("listeners", FILTER_MAX, ContentCheckReader::listener),
             section.selection("zones", FILTER_MAX, text -> WebhookReader.zone(text, zones)),
             section.selection("accounts", FILTER_MAX, WebhookReader::account),
-            section.size("maxSize", BYTES_MAX, 1 << 10, 1L << 40),
+            section.size("skipAboveBytes", BYTES_MAX, 1 << 10, 1L << 40),
             section.flag("dryRun", false),
             limits);
     section.end();

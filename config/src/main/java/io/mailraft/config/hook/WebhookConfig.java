@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param url http or https
  * @param secrets names of the stored secrets that sign the requests, each with its own signature
  * @param events events that the endpoint receives
- * @param batch maximum number of events in one request
+ * @param maxEventsPerRequest maximum number of events in one request
  * @param requestBytesMax maximum size of a request with several events
  * @param timeout timeout of a whole request
  * @param allowedNetworks private networks in which the endpoint can be
@@ -25,7 +25,7 @@ public record WebhookConfig(
     List<String> secrets,
     Format format,
     EventFilter events,
-    int batch,
+    int maxEventsPerRequest,
     long requestBytesMax,
     Duration timeout,
     List<Cidr> allowedNetworks,

@@ -20,7 +20,7 @@ import java.util.Set;
 
 /** Reader of the section {@code webhooks}. */
 public final class WebhookReader {
-  public static final int BATCH = 100;
+  public static final int EVENTS_PER_REQUEST = 100;
 
   /** Some web frameworks reject requests of more than 100 kB unless they are configured. */
   public static final long REQUEST_BYTES = 64 << 10;
@@ -100,7 +100,7 @@ public final class WebhookReader {
                 section.selection("zones", FILTER_MAX, text -> zone(text, zones)),
                 section.selection("accounts", FILTER_MAX, WebhookReader::account),
                 section.selection("tags", FILTER_MAX, WebhookReader::tag)),
-            section.integer("batch", BATCH, 1, 1_000),
+            section.integer("maxEventsPerRequest", EVENTS_PER_REQUEST, 1, 1_000),
             section.size("maxRequestBytes", REQUEST_BYTES, 1 << 10, 8 << 20),
             section.duration(
                 "timeout", TIMEOUT, Duration.ofSeconds(1), HookLimits.HTTP_TIMEOUT_MAX),
@@ -133,7 +133,7 @@ public final class WebhookReader {
           "missing; give the name of a stored secret, with which the application checks that a"
               + " request is genuine: mailraft secret set NAME");
     }
-    for (String key : List.of("events", "batch", "maxRequestBytes")) {
+    for (String key : List.of("events", "maxEventsPerRequest", "maxRequestBytes")) {
       if (section.has(key) && format == Format.ZONEMTA) {
         section.refuse(
             key, "cannot be used with format: zonemta, which has one request for each failure");

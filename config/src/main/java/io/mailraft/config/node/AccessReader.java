@@ -19,7 +19,10 @@ public final class AccessReader {
         new AccessConfig(
             section.value("usersFile", ClusterReader::path),
             section.duration(
-                "remember", Duration.ofSeconds(30), Duration.ofSeconds(1), Duration.ofHours(1)),
+                "loginCacheTime",
+                Duration.ofSeconds(30),
+                Duration.ofSeconds(1),
+                Duration.ofHours(1)),
             section.integer("failuresPerAddress", 20, 1, 1_000_000),
             section.integer("failuresPerAccount", 100, 1, 1_000_000),
             section.duration(
@@ -27,7 +30,7 @@ public final class AccessReader {
                 Duration.ofMinutes(10),
                 Duration.ofSeconds(1),
                 Duration.ofDays(1)),
-            section.integer("checksAtOnce", 2, 1, 64));
+            section.integer("maxPasswordChecks", 2, 1, 64));
     section.end();
     return access;
   }

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param submitTimeout time for which a submission waits for a majority before it is refused
  *     temporarily
  * @param uploadTimeout idle time after which the chunks of an unfinished upload are deleted
- * @param rememberEnded time for which the id of a message is kept after its final state
+ * @param keepCompletedIds time for which the id of a message is kept after its final state
  * @param snapshotLogBytes bytes of log after which a group takes a snapshot
  * @param memoryBytes RocksDB cache and write buffers of all groups together, in bytes; by default
  *     it follows the heap
@@ -20,7 +20,7 @@ import java.util.Optional;
 public record QueueConfig(
     Duration submitTimeout,
     Duration uploadTimeout,
-    Duration rememberEnded,
+    Duration keepCompletedIds,
     long snapshotLogBytes,
     Optional<Long> memoryBytes,
     long minFreeBytes,

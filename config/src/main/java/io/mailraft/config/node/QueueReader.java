@@ -17,20 +17,20 @@ public final class QueueReader {
         new QueueConfig(
             section.duration("submitTimeout", Duration.ofSeconds(60), MIN, Duration.ofMinutes(30)),
             section.duration("uploadTimeout", Duration.ofMinutes(15), MIN, Duration.ofDays(1)),
-            section.duration("rememberEnded", Duration.ofHours(1), MIN, Duration.ofDays(30)),
+            section.duration("keepCompletedIds", Duration.ofHours(1), MIN, Duration.ofDays(30)),
             section.size("snapshotLogBytes", 256 * MIB, MIB, TIB),
             section.size("memoryBytes", 8 * MIB, TIB),
             section.size("minFreeBytes", 256 * MIB, MIB, TIB),
             section.duration(
                 "eraseWithin", Duration.ofDays(1), Duration.ofMinutes(1), Duration.ofDays(365)),
             timeline(section.section("timeline")));
-    if (section.isValid("rememberEnded")
+    if (section.isValid("keepCompletedIds")
         && section.isValid("submitTimeout")
-        && queue.rememberEnded().compareTo(queue.submitTimeout()) < 0) {
+        && queue.keepCompletedIds().compareTo(queue.submitTimeout()) < 0) {
       section.refuse(
-          section.has("rememberEnded") ? "rememberEnded" : "submitTimeout",
+          section.has("keepCompletedIds") ? "keepCompletedIds" : "submitTimeout",
           "ids must be kept for as long as a client may repeat a submission; make"
-              + " rememberEnded at least submitTimeout ("
+              + " keepCompletedIds at least submitTimeout ("
               + Durations.format(queue.submitTimeout())
               + ")");
     }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Names of enum constants in files: {@code recipient-domain}. */
+/** Names of enum constants in files: {@code opportunistic}. */
 public final class EnumNames {
 
   private EnumNames() {}

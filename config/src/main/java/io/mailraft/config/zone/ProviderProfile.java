@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /** Default limits of a zone with a fixed next hop. */
-record ProviderProfile(int connections, Optional<Rate> throttle, OptionalInt dailyLimit) {
+record ProviderProfile(int connections, Optional<Rate> rate, OptionalInt dailyLimit) {
   private static final ProviderProfile UNKNOWN =
       new ProviderProfile(Throttle.RECEIVER_CONNECTIONS, Optional.empty(), OptionalInt.empty());
 

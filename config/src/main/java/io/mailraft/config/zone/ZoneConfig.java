@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  * @param port port of the next hop, or of every MX host
  * @param routing rules that assign mail to this zone
  * @param pool source addresses of the zone
- * @param throttle maximum rate of the whole zone, over all nodes
+ * @param rate maximum rate of the whole zone, over all nodes
  * @param receivers settings for receivers that apply to this zone only
  * @param security TLS and login of the zone's connections
  * @param identity signatures and envelope senders
@@ -31,7 +31,7 @@ public record ZoneConfig(
     int port,
     ZoneRouting routing,
     ZonePool pool,
-    Optional<Rate> throttle,
+    Optional<Rate> rate,
     ReceiverTable receivers,
     ZoneSecurity security,
     ZoneIdentity identity,
@@ -58,7 +58,7 @@ public record ZoneConfig(
       int port,
       ZoneRouting routing,
       ZonePool pool,
-      Optional<Rate> throttle,
+      Optional<Rate> rate,
       ReceiverTable receivers) {
     this(
         name,
@@ -67,7 +67,7 @@ public record ZoneConfig(
         port,
         routing,
         pool,
-        throttle,
+        rate,
         receivers,
         ZoneSecurity.DEFAULT,
         ZoneIdentity.DEFAULT,
@@ -82,8 +82,8 @@ public record ZoneConfig(
       int port,
       ZoneRouting routing,
       ZonePool pool,
-      Optional<Rate> throttle) {
-    this(name, connections, host, port, routing, pool, throttle, ReceiverTable.NONE);
+      Optional<Rate> rate) {
+    this(name, connections, host, port, routing, pool, rate, ReceiverTable.NONE);
   }
 
   /** Creates a zone without routing rules, pool and rate. */
@@ -101,7 +101,7 @@ public record ZoneConfig(
         nextHop.port(),
         routing,
         ZonePool.NONE,
-        throttle,
+        rate,
         ReceiverTable.NONE,
         ZoneSecurity.DEFAULT,
         identity,

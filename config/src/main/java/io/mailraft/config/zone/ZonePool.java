@@ -1,5 +1,6 @@
 package io.mailraft.config.zone;
 
+import io.mailraft.config.value.DocumentName;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,11 +27,11 @@ public record ZonePool(List<PoolSource> sources, Ipv6 ipv6, PoolHash hash) {
   }
 
   /** Keys that assign a message to a source. */
-  public enum PoolHash {
+  public enum PoolHash implements DocumentName {
     /** No key: sources are chosen by weight only. */
     NONE,
-    /** The sender: its mail keeps one source while the pool does not change. */
-    FROM,
+    /** The envelope sender: its mail keeps one source while the pool does not change. */
+    SENDER,
     /** The recipient's domain. */
     RECIPIENT_DOMAIN
   }

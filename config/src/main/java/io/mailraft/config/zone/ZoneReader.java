@@ -81,9 +81,9 @@ public final class ZoneReader {
             routing.read(name, section),
             pools.read(name, section),
             profile
-                .throttle()
-                .map(usual -> section.value("throttle", usual, Rate::parse))
-                .or(() -> section.value("throttle", Rate::parse)),
+                .rate()
+                .map(usual -> section.value("rate", usual, Rate::parse))
+                .or(() -> section.value("rate", Rate::parse)),
             ReceiverReader.receivers(section.section("receivers"), Optional.of(name)),
             ZoneSecurityReader.read(section),
             new ZoneIdentity(

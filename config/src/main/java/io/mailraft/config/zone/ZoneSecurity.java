@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param certificateName name in the certificate, if it is not the name of the host
  * @param certificateSha256 fingerprint of the only accepted certificate, in lower-case hex
  * @param login login at the host; empty if it needs none
- * @param clientCertificate name of the secret with a private key and its certificates, as PEM
+ * @param clientCertificateSecret name of the secret with a private key and its certificates, as PEM
  */
 public record ZoneSecurity(
     Optional<TlsLevel> tls,
@@ -21,7 +21,7 @@ public record ZoneSecurity(
     Optional<String> certificateName,
     Optional<String> certificateSha256,
     Optional<Login> login,
-    Optional<String> clientCertificate) {
+    Optional<String> clientCertificateSecret) {
 
   /** The default level of TLS, and no login. */
   public static final ZoneSecurity DEFAULT =
@@ -50,11 +50,11 @@ public record ZoneSecurity(
   /**
    * Client of an authorization server (RFC 6749).
    *
-   * @param refreshToken name of the secret with a refresh token (section 6); empty for the grant of
-   *     client credentials (section 4.4)
+   * @param refreshTokenSecret name of the secret with a refresh token (section 6); empty for the
+   *     grant of client credentials (section 4.4)
    */
   public record OAuth2(
-      URI tokenUrl, String clientId, Optional<String> scope, Optional<String> refreshToken) {}
+      URI tokenUrl, String clientId, Optional<String> scope, Optional<String> refreshTokenSecret) {}
 
   /**
    * Returns the level for a fixed next hop. Without {@code tls}, a password is sent only to a
@@ -68,6 +68,8 @@ public record ZoneSecurity(
     if (login.isPresent() || certificateName.isPresent()) {
       return TlsLevel.VERIFY;
     }
-    return implicitTls || clientCertificate.isPresent() ? TlsLevel.REQUIRE : TlsLevel.OPPORTUNISTIC;
+    return implicitTls || clientCertificateSecret.isPresent()
+        ? TlsLevel.REQUIRE
+        : TlsLevel.OPPORTUNISTIC;
   }
 }

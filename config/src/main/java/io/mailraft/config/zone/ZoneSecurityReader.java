@@ -30,10 +30,14 @@ final class ZoneSecurityReader {
             zone.value("certificateName", ZoneSecurityReader::name),
             zone.value("certificateSha256", ZoneSecurityReader::fingerprint),
             zone.has("auth") ? Optional.of(hostLogin(zone.section("auth"))) : Optional.empty(),
-            zone.value("clientCertificate", SecretNames::check));
+            zone.value("clientCertificateSecret", SecretNames::check));
     for (String key :
         List.of(
-            "implicitTls", "certificateName", "certificateSha256", "clientCertificate", "auth")) {
+            "implicitTls",
+            "certificateName",
+            "certificateSha256",
+            "clientCertificateSecret",
+            "auth")) {
       if (isSet(key, zone, security) && !zone.has("host")) {
         zone.refuse(key, "is only for a zone with a host");
       }
@@ -41,7 +45,8 @@ final class ZoneSecurityReader {
     boolean mayBeClearText = level == TlsLevel.NONE || level == TlsLevel.OPPORTUNISTIC;
     if (zone.has("tls") && mayBeClearText) {
       for (String key :
-          List.of("implicitTls", "certificateName", "certificateSha256", "clientCertificate")) {
+          List.of(
+              "implicitTls", "certificateName", "certificateSha256", "clientCertificateSecret")) {
         if (isSet(key, zone, security)) {
           zone.refuse(key, "needs tls: require or verify, not " + EnumNames.of(level));
         }
@@ -63,7 +68,8 @@ final class ZoneSecurityReader {
   private static ZoneSecurity.Login hostLogin(YamlSection section) {
     Optional<ZoneSecurity.OAuth2> oauth2 =
         section.has("oauth2") ? oauth2(section.section("oauth2")) : Optional.empty();
-    if (oauth2.flatMap(ZoneSecurity.OAuth2::refreshToken).isPresent() && !section.has("secret")) {
+    if (oauth2.flatMap(ZoneSecurity.OAuth2::refreshTokenSecret).isPresent()
+        && !section.has("secret")) {
       Optional<String> user = section.value("user", ZoneSecurityReader::user);
       require(section, "user");
       return new ZoneSecurity.Login(user.orElse(""), "", oauth2);
@@ -76,10 +82,10 @@ final class ZoneSecurityReader {
     Optional<URI> url = section.value("tokenUrl", ZoneSecurityReader::tokenUrl);
     Optional<String> clientId = section.value("clientId", text -> text);
     Optional<String> scope = section.value("scope", text -> text);
-    Optional<String> refreshToken = section.value("refreshToken", SecretNames::check);
+    Optional<String> refreshTokenSecret = section.value("refreshTokenSecret", SecretNames::check);
     require(section, "tokenUrl", "clientId");
     return url.flatMap(
-        valid -> clientId.map(id -> new ZoneSecurity.OAuth2(valid, id, scope, refreshToken)));
+        valid -> clientId.map(id -> new ZoneSecurity.OAuth2(valid, id, scope, refreshTokenSecret)));
   }
 
   private static URI tokenUrl(String text) {

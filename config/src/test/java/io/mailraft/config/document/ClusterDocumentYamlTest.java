@@ -47,12 +47,12 @@ final class ClusterDocumentYamlTest {
                   - { address: 192.0.2.10, name: a.mx.example, weight: 3 }
                   - { address: "2001:db8::10", name: a.mx.example }
                 ipv6: auto                            # auto | prefer | never
-                throttle: 100/second                  # whole zone, whole cluster
+                rate: 100/second                  # whole zone, whole cluster
                 routingHeaders: { x-user-id: "123" }
                 senderDomains: [example.com]
                 recipientDomains: [gmail.com]
                 originAddresses: [10.0.0.0/8]
-                poolHash: none                        # none | from | recipient-domain
+                poolHash: none                        # none | sender | recipient_domain
             receivers:
               gmail.com: { rate: 600/minute, burst: 20, connections: 10, per: cluster }
               "mx:*.protection.outlook.com": { rate: 50/second }
@@ -216,7 +216,7 @@ final class ClusterDocumentYamlTest {
   void mailraft_yaml_has_the_same_keys_but_no_version() throws ConfigException {
     String text =
         """
-        zones: { eu: { throttle: 5/hour } }
+        zones: { eu: { rate: 5/hour } }
         receivers: { a.example: { connections: 3 } }
         blocklistPause: 90s
         """;

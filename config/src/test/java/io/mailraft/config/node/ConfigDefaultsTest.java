@@ -81,11 +81,11 @@ final class ConfigDefaultsTest {
   void nobody_is_known_and_failures_are_limited() {
     AccessConfig access = config.access();
     assertThat(access.usersFile()).isEmpty();
-    assertThat(access.remember()).isEqualTo(Duration.ofSeconds(30));
+    assertThat(access.loginCacheTime()).isEqualTo(Duration.ofSeconds(30));
     assertThat(access.failuresPerAddress()).isEqualTo(20);
     assertThat(access.failuresPerAccount()).isEqualTo(100);
     assertThat(access.failuresWithin()).isEqualTo(Duration.ofMinutes(10));
-    assertThat(access.checksAtOnce()).isEqualTo(2);
+    assertThat(access.maxPasswordChecks()).isEqualTo(2);
   }
 
   @Test
@@ -192,7 +192,7 @@ final class ConfigDefaultsTest {
     QueueConfig queue = config.queue();
     assertThat(queue.submitTimeout()).isEqualTo(Duration.ofSeconds(60));
     assertThat(queue.uploadTimeout()).isEqualTo(Duration.ofMinutes(15));
-    assertThat(queue.rememberEnded()).isEqualTo(Duration.ofHours(1));
+    assertThat(queue.keepCompletedIds()).isEqualTo(Duration.ofHours(1));
     assertThat(queue.snapshotLogBytes()).isEqualTo(268_435_456L);
     assertThat(queue.memoryBytes()).isEmpty();
     assertThat(queue.minFreeBytes()).isEqualTo(268_435_456L);

@@ -82,11 +82,11 @@ final class ConfigMappingTest {
           listen: "[::]:8081", allow: [198.51.100.0/24], trustRouting: true, proxies: [198.51.100.8], anonymous: [read], hideClientAddress: true, scheduleByDate: true, names: [Relay.example], auth: { required: false, allowPlaintext: true }, tls: { certificate: %1$s, key: %2$s } }
         access:
           usersFile: /srv/users
-          remember: 4s
+          loginCacheTime: 4s
           failuresPerAddress: 5
           failuresPerAccount: 6
           failuresWithin: 7m
-          checksAtOnce: 8
+          maxPasswordChecks: 8
         admin: { listen: "[::1]:9091" }
         dns: { servers: ["127.0.0.1:5353", 192.0.2.53, "2001:db8::53", "[2001:db8::54]:54"], timeout: 2s }
         zones:
@@ -110,7 +110,7 @@ final class ConfigMappingTest {
         queue:
           submitTimeout: 10s
           uploadTimeout: 11s
-          rememberEnded: 12s
+          keepCompletedIds: 12s
           snapshotLogBytes: 13MiB
           memoryBytes: 14MiB
           minFreeBytes: 15MB

@@ -172,7 +172,9 @@ final class ConfigRefusalTest {
             "delivery: {idleTimeout: 2h}", "f:1: delivery.idleTimeout: 2h is not in 100ms to 1h"),
         refusal("queue: {submitTimeout: 1ms}", "f:1: queue.submitTimeout: 1ms is not in 1s to 30m"),
         refusal("queue: {uploadTimeout: 1ms}", "f:1: queue.uploadTimeout: 1ms is not in 1s to 1d"),
-        refusal("queue: {rememberEnded: 1ms}", "f:1: queue.rememberEnded: 1ms is not in 1s to 30d"),
+        refusal(
+            "queue: {keepCompletedIds: 1ms}",
+            "f:1: queue.keepCompletedIds: 1ms is not in 1s to 30d"),
         // Names and addresses.
         refusal(
             "node: {id: N_1}",
@@ -273,8 +275,8 @@ final class ConfigRefusalTest {
             "f:1: cluster.electionTimeout: a lease of 5s can expire during one election; make leaseTerm"
                 + " at least twice electionTimeout (3s)"),
         refusal(
-            "queue: {rememberEnded: 5s}",
-            "f:1: queue.rememberEnded: ids must be kept for as long as a client may repeat a submission; make rememberEnded at least submitTimeout (1m)"),
+            "queue: {keepCompletedIds: 5s}",
+            "f:1: queue.keepCompletedIds: ids must be kept for as long as a client may repeat a submission; make keepCompletedIds at least submitTimeout (1m)"),
         refusal(
             "smtp:\n  listen: 0.0.0.0:25",
             "f:2: smtp.listen: 0.0.0.0:25 is beyond loopback and would serve everyone; set allow to"
@@ -337,7 +339,7 @@ final class ConfigRefusalTest {
             "f:1: queue.memoryBytes: 'x' is not a size; write bytes or a number with KiB, MiB, GiB,"
                 + " TiB, KB, MB, GB or TB, like 512KiB\n"
                 + "f:1: queue.colour: unknown key; known here: submitTimeout, uploadTimeout,"
-                + " rememberEnded, snapshotLogBytes, memoryBytes, minFreeBytes, eraseWithin, timeline\n"
+                + " keepCompletedIds, snapshotLogBytes, memoryBytes, minFreeBytes, eraseWithin, timeline\n"
                 + "f:2: zones.default.port: 70000 is not in 1 to 65535\n"
                 + "f:3: node.id: '' is not a name of 1 to 63 characters (a-z, 0-9, -)");
   }

@@ -114,7 +114,7 @@ final class HostileInputTest {
             "dns: { servers: [192.0.2.1, \"127.0.0.1:5353\"], timeout: 5s }\n",
             "zones:\n  default: { connections: 50, host: 127.0.0.1, port: 2526 }\n",
             "zones:\n  eu:\n    pool:\n    - { address: 192.0.2.1, warmup: { start: 2026-01-01,"
-                + " perDay: [1, 2] } }\n    throttle: 5/hour\n",
+                + " perDay: [1, 2] } }\n    rate: 5/hour\n",
             "receivers:\n  gmail.com: { rate: 600/minute, burst: 20 }\n  mx:*.a: { connections: 1"
                 + " }\nblocklistPause: 1h\n",
             "delivery: { retry: [5m, 48h], expireAfter: 1d, helo: mx.example }\n",
@@ -145,7 +145,7 @@ final class HostileInputTest {
             "%YAML 1.2\n",
             "...\n",
             "zones: { eu: { pool: [ { address: 192.0.2.1 } ] } }\n",
-            "zones:\n  eu:\n    throttle: 5/hour\n",
+            "zones:\n  eu:\n    rate: 5/hour\n",
             "receivers:\r\n  gmail.com: { rate: 600/minute }\r\n",
             "blocklistPause: 1h\n",
             "{ version: 3, zones: {}, }\n",

@@ -51,14 +51,14 @@ final class ZoneSecurityTest {
       delimiter = '|',
       value = {
         "host: SMTP.office365.com. | 3 | 28/minute | 10000",
-        "host: smtp.office365.com, connections: 1, throttle: 5/second, dailyLimit: 7 | 1 | 5/second | 7",
+        "host: smtp.office365.com, connections: 1, rate: 5/second, dailyLimit: 7 | 1 | 5/second | 7",
         "host: [a.example, b.example] | 20 | none | 0"
       })
   void the_profile_of_a_provider_has_the_defaults_of_its_zone(
       String keys, int connections, String rate, int daily) throws Exception {
     ZoneConfig zone = Objects.requireNonNull(parse(keys).zones().get("x"));
     assertThat(zone.connections()).isEqualTo(connections);
-    assertThat(zone.throttle().map(String::valueOf).orElse("none")).isEqualTo(rate);
+    assertThat(zone.rate().map(String::valueOf).orElse("none")).isEqualTo(rate);
     assertThat(zone.dailyLimit().orElse(0)).isEqualTo(daily);
   }
 
@@ -67,7 +67,7 @@ final class ZoneSecurityTest {
       delimiter = '|',
       value = {
         "host: a.example | OPPORTUNISTIC",
-        "host: a.example, clientCertificate: c | REQUIRE",
+        "host: a.example, clientCertificateSecret: c | REQUIRE",
         "host: a.example, implicitTls: true | REQUIRE",
         "host: a.example, certificateName: b.example | VERIFY",
         "host: a.example, auth: { user: u, secret: s } | VERIFY",
@@ -85,8 +85,8 @@ final class ZoneSecurityTest {
         "auth: { user: u, secret: s } | zones.x.auth: is only for a zone with a host",
         "host: a, tls: opportunistic, auth: { user: u, secret: s } | zones.x.auth: sends the password",
         "host: a, tls: none, implicitTls: true | zones.x.implicitTls: needs tls: require or verify",
-        "clientCertificate: c | zones.x.clientCertificate: is only for a zone with a host",
-        "host: a, tls: none, clientCertificate: c | zones.x.clientCertificate: needs tls",
+        "clientCertificateSecret: c | zones.x.clientCertificateSecret: is only for a zone with a host",
+        "host: a, tls: none, clientCertificateSecret: c | zones.x.clientCertificateSecret: needs tls",
         "host: [] | zones.x.host: is empty",
         "host: a, auth: { user: u } | zones.x.auth.secret: is missing",
         "host: a, certificateSha256: ab | is not a SHA-256 fingerprint of 64 hex digits",

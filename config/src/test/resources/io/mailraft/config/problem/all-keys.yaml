@@ -10,11 +10,11 @@ zones:
     certificateName: relay.example.net
     certificateSha256: 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
     auth: { user: ann, secret: relay-password }
-    clientCertificate: relay-certificate
-    throttle: 100/second
+    clientCertificateSecret: relay-certificate
+    rate: 100/second
     dailyLimit: 500
     ipv6: prefer
-    poolHash: from
+    poolHash: sender
     pool:
       - { address: 192.0.2.10, name: a.mx.example, weight: 3, warmup: { start: 2026-01-31, perDay: [50, 100], overflow: default }, publicAddress: 198.51.100.7 }
       - { node: n1 }
@@ -84,7 +84,7 @@ webhooks:
       zones: bulk
       accounts: [ann]
       tags: [orders]
-      batch: 100
+      maxEventsPerRequest: 100
       maxRequestBytes: 64KiB
       timeout: 20s
       allowedNetworks: [10.0.0.0/8]
@@ -107,7 +107,7 @@ hooks:
       listeners: [feeder]
       zones: bulk
       accounts: [ann]
-      maxSize: 20MiB
+      skipAboveBytes: 20MiB
       timeout: 10s
       maxCalls: 5
       onError: continue

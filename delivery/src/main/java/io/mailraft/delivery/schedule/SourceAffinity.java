@@ -45,7 +45,7 @@ final class SourceAffinity {
     }
     return switch (hash()) {
       case NONE -> Optional.empty();
-      case FROM -> pool.preferredElsewhere(sender(claim)).map(Source::text);
+      case SENDER -> pool.preferredElsewhere(sender(claim)).map(Source::text);
       case RECIPIENT_DOMAIN -> pool.preferredElsewhere(claim.domain()).map(Source::text);
     };
   }
@@ -82,7 +82,7 @@ final class SourceAffinity {
     }
     return switch (hash) {
       case NONE -> Optional.empty();
-      case FROM -> preferred(site, sender(claim), nowNanos);
+      case SENDER -> preferred(site, sender(claim), nowNanos);
       case RECIPIENT_DOMAIN -> preferred(site, claim.domain(), nowNanos);
     };
   }

@@ -59,7 +59,7 @@ final class ZoneStatusReader {
     addStates(site, sources);
     Optional<Rate> rate =
         Stream.concat(
-                plan.config().throttle().stream(),
+                plan.config().rate().stream(),
                 site.binding().stream().flatMap(throttle -> throttle.rate().stream()))
             .max(Comparator.comparingDouble(Rate::spacingNanos));
     int connectionsMax =
@@ -91,7 +91,7 @@ final class ZoneStatusReader {
         hosts,
         0,
         defaultConnections(),
-        plan.config().throttle().map(Rate::toString),
+        plan.config().rate().map(Rate::toString),
         0,
         List.of());
   }

@@ -115,7 +115,7 @@ sealed interface HostSecurity {
     }
 
     private CompletableFuture<HostSecurity> withCertificate(HostSecurity found) {
-      Optional<String> secret = site.security().clientCertificate();
+      Optional<String> secret = site.security().clientCertificateSecret();
       if (secret.isEmpty() || !(found instanceof Usable usable)) {
         return CompletableFuture.completedFuture(found);
       }

@@ -37,7 +37,7 @@ public final class CertificateProblem {
       case CertPathBuilderException e -> "no known authority has signed the certificate";
       case ClosedChannelException _ -> "the host has closed the connection";
       case SSLException _ when CLIENT_ALERT.matcher(text).find() ->
-          "the host wants a clientCertificate that it trusts (" + text + ")";
+          "the host wants a client certificate that it trusts (" + text + ")";
       default -> text;
     };
   }

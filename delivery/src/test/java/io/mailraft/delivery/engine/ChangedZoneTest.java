@@ -72,7 +72,7 @@ class ChangedZoneTest {
             port,
             zone.routing(),
             zone.pool(),
-            zone.throttle()));
+            zone.rate()));
   }
 
   @Test

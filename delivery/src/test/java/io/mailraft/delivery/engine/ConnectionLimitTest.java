@@ -105,7 +105,7 @@ class ConnectionLimitTest {
             config.port(),
             config.routing(),
             config.pool(),
-            config.throttle()),
+            config.rate()),
         plan.connections(),
         plan.sources(),
         List.of(),

@@ -275,7 +275,7 @@ class PoolTest {
         Rig rig =
             Rig.to(sink.port())
                 .connections(4)
-                .pool(Ipv6.AUTO, PoolHash.FROM, A, B, "127.0.0.13")
+                .pool(Ipv6.AUTO, PoolHash.SENDER, A, B, "127.0.0.13")
                 .start()) {
       List<Claim> claims = new ArrayList<>();
       for (int round = 0; round < 3; round++) {
@@ -295,7 +295,7 @@ class PoolTest {
       assertThat(bySource()).hasSize(3);
       // When a source is removed, only its own keys move to other sources.
       received.clear();
-      rig.plan(Rig.plan(Rig.pooled(rig.plan().config(), Ipv6.AUTO, PoolHash.FROM, A, B)));
+      rig.plan(Rig.plan(Rig.pooled(rig.plan().config(), Ipv6.AUTO, PoolHash.SENDER, A, B)));
       for (int i = 0; i < 30; i++) {
         MessageMetadata metadata = from(rig, "sender" + i + "@From.example");
         rig.deliver(rig.message(metadata, Rig.BODY, "b@to.example"));

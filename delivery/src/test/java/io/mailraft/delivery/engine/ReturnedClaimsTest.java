@@ -77,7 +77,7 @@ class ReturnedClaimsTest {
             zone.port(),
             zone.routing(),
             new ZonePool(all, ZonePool.Ipv6.AUTO, ZonePool.PoolHash.RECIPIENT_DOMAIN),
-            zone.throttle()),
+            zone.rate()),
         zone.connections(),
         all.subList(0, own),
         all.subList(own, all.size()),

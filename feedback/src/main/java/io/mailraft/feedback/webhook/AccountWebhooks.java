@@ -266,7 +266,7 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
             List.of(),
             List.of(AccountIds.name(stored.getAccountId())),
             stored.getTagsList()),
-        WebhookReader.BATCH,
+        WebhookReader.EVENTS_PER_REQUEST,
         WebhookReader.REQUEST_BYTES,
         WebhookReader.TIMEOUT,
         current.allowedNetworks(),

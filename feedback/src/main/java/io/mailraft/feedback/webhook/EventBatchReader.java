@@ -153,7 +153,7 @@ final class EventBatchReader implements AutoCloseable {
 
     /** Adds an event if it matches. Returns false if the batch has no room for it. */
     boolean add(StreamPage.Item item) {
-      if (entries.size() >= endpoint.batch()) {
+      if (entries.size() >= endpoint.maxEventsPerRequest()) {
         return false;
       }
       Optional<RequestFormat.Entry> entry = encode(item);

@@ -67,9 +67,9 @@ reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zone
 quotas: { accounts: { default: { highPriority: 1000/day }, eager: { highPriority: 1/day } } }
 zones:
   default: { $SINK }
-  slow: { $SINK, throttle: 5/second, recipientDomains: [slow.example] }
+  slow: { $SINK, rate: 5/second, recipientDomains: [slow.example] }
   private: { $SINK, routingHeaders: { x-pool: private } }
-  mixed: { $SINK, throttle: 5/second, recipientDomains: ["*.mixed.example"] }
+  mixed: { $SINK, rate: 5/second, recipientDomains: ["*.mixed.example"] }
 receivers:
   a.mixed.example: { rate: 1000/second }
   b.mixed.example: { rate: 1000/second }

@@ -124,10 +124,10 @@ final class NextHopTest {
       List<String> ids = send(node, 7);
       awaitMessages(sink, 3);
       awaitReason(node, ids, "dailyLimit of zone default: 3 sends");
-      node.apply(zone(sink, "dailyLimit: 100, throttle: 1/hour"));
+      node.apply(zone(sink, "dailyLimit: 100, rate: 1/hour"));
       awaitReason(node, ids, "the next message leaves in 3");
       assertThat(sink.messages()).isLessThanOrEqualTo(4);
-      node.apply(zone(sink, "dailyLimit: 100, throttle: 10/second"));
+      node.apply(zone(sink, "dailyLimit: 100, rate: 10/second"));
       awaitMessages(sink, 7);
     }
   }

@@ -77,7 +77,7 @@ final class ProviderRelayTest {
                                     : SinkAction.PROCEED),
                         login.formatted(
                             "client", "application, scope: 'https://mail.example/.default'"),
-                        login.formatted("client", "person, refreshToken: refresh"),
+                        login.formatted("client", "person, refreshTokenSecret: refresh"),
                         login.formatted("wrong", "application"),
                         sink(
                             point ->

@@ -70,7 +70,7 @@ class ContentCheckTest {
                     + """
                     gone: { milter: "127.0.0.1:1", dryRun: true }
                     tried: { milter: "127.0.0.1:%1$d", dryRun: true }
-                    scripted: { milter: "127.0.0.1:%1$d", maxSize: 1MiB }
+                    scripted: { milter: "127.0.0.1:%1$d", skipAboveBytes: 1MiB }
                     dkim: { milter: "127.0.0.1:%2$d" }
                     broken: { rspamd: "http://127.0.0.1:%3$d/", timeout: 1s, listeners: second }
                     down: { milter: "127.0.0.1:1", listeners: third }

@@ -43,7 +43,7 @@ final class ClientCertificateTest {
         TestNode node =
             Comparison.startNode(
                 ours,
-                "zones: { default: { host: 127.0.0.1, port: %d, clientCertificate: own } }\n"
+                "zones: { default: { host: 127.0.0.1, port: %d, clientCertificateSecret: own } }\n"
                     .formatted(postfix.port()))) {
       String id = node.smtp().submit("ann@example.com", "", "bob@example.net", Comparison.HEADER);
       node.awaitTimeline(id, "client certificate in secret own: it is missing");

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /** Import of milters as content checks. */
 final class PostfixMilters {
-  /** Default of {@code maxSize}, above which messages pass without the check. */
+  /** Default of {@code skipAboveBytes}, above which messages pass without the check. */
   private static final long CHECKED_BYTES = 50L << 20;
 
   private final PostfixSettings postfix;
@@ -70,7 +70,7 @@ final class PostfixMilters {
         result.cluster().set("continue", "hooks", "checks", name, "onError");
       }
       if (messageBytes > CHECKED_BYTES) {
-        result.cluster().set(messageBytes, "hooks", "checks", name, "maxSize");
+        result.cluster().set(messageBytes, "hooks", "checks", name, "skipAboveBytes");
       }
     }
     return names;

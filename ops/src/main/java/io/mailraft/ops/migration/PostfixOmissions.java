@@ -55,7 +55,7 @@ final class PostfixOmissions {
               "the default of Mailraft applies; see docs/reference/configuration.md"),
           harmless(
               ".*_(transport|destination)_rate_delay|.*_destination_(concurrency|recipient)_limit",
-              "no zone has this limit; set throttle or receivers of a zone"),
+              "no zone has this limit; set rate or receivers of a zone"),
           harmless(
               "soft_bounce", "Postfix keeps refused mail in its queue, but Mailraft bounces it"),
           harmless(
@@ -95,7 +95,7 @@ final class PostfixOmissions {
           harmless("proxy_interfaces", "list these addresses in smtp.publicAddresses"),
           harmless(
               "smtp_tls_(cert_file|key_file|chain_files)",
-              "Mailraft shows no client certificate; if a relay host needs it, set clientCertificate of the zone"),
+              "Mailraft shows no client certificate; if a relay host needs it, set clientCertificateSecret of the zone"),
           harmless(
               "smtpd_tls_(CAfile|CApath|ask_ccert|ccert_verifydepth)",
               "Mailraft asks clients for no certificate, and sends only the chain in its certificate file"),

@@ -220,7 +220,7 @@ public final class ZoneMtaImport {
       keys.number(path, "connectionCache.reuseCount")
           .ifPresent(
               count -> tree.set(count, SettingsTree.below(receiver, "maxMessagesPerConnection")));
-      throttle(path, zone, processes);
+      rate(path, zone, processes);
       for (String key : List.of("senderDomains", "recipientDomains", "originAddresses")) {
         List<String> values = keys.texts(path, key);
         if (!values.isEmpty()) {
@@ -236,7 +236,7 @@ public final class ZoneMtaImport {
   }
 
   /** Converts a rate of each connection to one of the whole zone. */
-  private void throttle(String path, String zone, long processes) {
+  private void rate(String path, String zone, long processes) {
     keys.text(path, "throttling")
         .ifPresent(
             text -> {
@@ -247,12 +247,9 @@ public final class ZoneMtaImport {
                 result
                     .cluster()
                     .set(
-                        Long.parseLong(parts[0]) * connections + "/" + unit,
-                        "zones",
-                        zone,
-                        "throttle");
+                        Long.parseLong(parts[0]) * connections + "/" + unit, "zones", zone, "rate");
                 result.task(
-                    "The throttle of the zone "
+                    "The rate of the zone "
                         + zone
                         + " is the sum of all its connections. Check whether you want that much.");
               } else {

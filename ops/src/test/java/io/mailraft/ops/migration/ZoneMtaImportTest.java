@@ -111,7 +111,7 @@ final class ZoneMtaImportTest {
         .satisfies(zone -> assertThat(zone.connections()).isEqualTo(10));
     assertThat(imported.clusterYaml())
         .contains(
-            "throttle: 30/second",
+            "rate: 30/second",
             "{address: 192.0.2.3, name: a.example.com}",
             "gmail.com: {connections: 10, per: zone}",
             "X-Originating-IP",

@@ -238,14 +238,15 @@ public final class AccessTokens implements SecretReader {
     ZoneSecurity.OAuth2 client = login.oauth2().orElseThrow();
     Map<String, String> form = new LinkedHashMap<>();
     form.put(
-        "grant_type", client.refreshToken().isPresent() ? "refresh_token" : "client_credentials");
+        "grant_type",
+        client.refreshTokenSecret().isPresent() ? "refresh_token" : "client_credentials");
     form.put("client_id", client.clientId());
     if (!login.secret().isEmpty()) {
       form.put("client_secret", secret(login.secret()));
     }
     client.scope().ifPresent(scope -> form.put("scope", scope));
-    if (client.refreshToken().isPresent()) {
-      form.put("refresh_token", secret(client.refreshToken().get()));
+    if (client.refreshTokenSecret().isPresent()) {
+      form.put("refresh_token", secret(client.refreshTokenSecret().get()));
     }
     JsonNode answer = post(client.tokenUrl(), form);
     String token = answer.path("access_token").asText();
@@ -253,11 +254,11 @@ public final class AccessTokens implements SecretReader {
       throw new IOException(client.tokenUrl().getHost() + " has sent no valid access_token");
     }
     String refreshToken = answer.path("refresh_token").asText();
-    if (client.refreshToken().isPresent()
+    if (client.refreshTokenSecret().isPresent()
         && answer.path("refresh_token").isTextual()
         && TOKEN.matches(refreshToken)
         && !refreshToken.equals(form.get("refresh_token"))) {
-      store(client.refreshToken().get(), refreshToken);
+      store(client.refreshTokenSecret().get(), refreshToken);
     }
     long seconds =
         Math.clamp(

@@ -87,7 +87,7 @@ public record SlotSpacing(long spacingNanos, long latenessNanos, OptionalLong bu
     }
     if (entry.startsWith(ZONE)) {
       return Optional.ofNullable(settings.zones().get(entry.substring(ZONE.length())))
-          .flatMap(zone -> zone.throttle())
+          .flatMap(zone -> zone.rate())
           .map(rate -> of(rate, Throttle.defaultBurst(rate)));
     }
     return settings.rate(counter).flatMap(SlotSpacing::of);

@@ -37,7 +37,7 @@ public final class SharedSettings {
                 .toList()
                 .toString(),
         "delivery.tls", EnumNames.of(settings.receivers().get(ReceiverKey.TLS)),
-        "queue.rememberEnded", Durations.format(settings.queue().rememberEnded()),
+        "queue.keepCompletedIds", Durations.format(settings.queue().keepCompletedIds()),
         "queue.timeline.keep", Durations.format(settings.queue().timeline().keep()),
         "queue.timeline.maxBytes", ByteSizes.format(settings.queue().timeline().maxBytes()),
         "queue.uploadTimeout", Durations.format(settings.queue().uploadTimeout()));

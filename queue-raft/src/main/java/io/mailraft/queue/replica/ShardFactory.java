@@ -86,7 +86,7 @@ public record ShardFactory(
         shard,
         settings.node().id(),
         new ShardSettings(
-            settings.queue().rememberEnded(),
+            settings.queue().keepCompletedIds(),
             settings.queue().uploadTimeout(),
             settings.queue().timeline().keep(),
             () -> settings.queue().timeline().maxBytes() / number.getAsInt(),

@@ -139,7 +139,7 @@ final class HistoryRetention {
       select(nowMillis, old, firstUnread, unread.map(UnreadEvents::bytesMax).orElse(0L));
       timelines = nextSelected();
     }
-    long idsBefore = nowMillis - settings.rememberEnded().toMillis();
+    long idsBefore = nowMillis - settings.keepCompletedIds().toMillis();
     Range ids = rows(ShardKeys.ENDED_EXPIRY, idsFrom, idsBefore, stampMillis);
     idsAfter = ids.next();
     Range feed = feed(old);

@@ -13,7 +13,7 @@ import java.util.function.ToIntFunction;
 /**
  * Retention and expiry settings of a shard.
  *
- * @param rememberEnded time for which the id of an ended message is known
+ * @param keepCompletedIds time for which the id of an ended message is known
  * @param uploadTimeout idle time after which an unfinished upload is deleted
  * @param keepTimeline time for which the timeline of an ended message is kept
  * @param timelineBytesMax returns the size of the message history in bytes above which the oldest
@@ -28,7 +28,7 @@ import java.util.function.ToIntFunction;
  * @param shards returns the number of shards of the cluster
  */
 public record ShardSettings(
-    Duration rememberEnded,
+    Duration keepCompletedIds,
     Duration uploadTimeout,
     Duration keepTimeline,
     LongSupplier timelineBytesMax,

@@ -11,13 +11,13 @@ public final class TestShardSettings {
 
   /** Settings of a shard without readers of the event stream and without a limit of lanes. */
   public static ShardSettings of(
-      Duration rememberEnded,
+      Duration keepCompletedIds,
       Duration uploadTimeout,
       Duration keepTimeline,
       long timelineBytesMax,
       Supplier<Optional<ExpirySettings>> expiry) {
     return new ShardSettings(
-        rememberEnded,
+        keepCompletedIds,
         uploadTimeout,
         keepTimeline,
         () -> timelineBytesMax,

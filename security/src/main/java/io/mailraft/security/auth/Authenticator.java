@@ -50,9 +50,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The limits on password guessing ({@link LoginLimiter}) apply first. If a client sends equal
  * credentials several times in parallel, they are checked once. A successful login is cached for
- * its client for {@code access.remember}. The cache key is an HMAC with a key of this process, so
- * the cache holds no secrets. Password hashes are computed on a small thread pool, so that a flood
- * of logins does not use the memory and processors that mail needs.
+ * its client for {@code access.loginCacheTime}. The cache key is an HMAC with a key of this
+ * process, so the cache holds no secrets. Password hashes are computed on a small thread pool, so
+ * that a flood of logins does not use the memory and processors that mail needs.
  */
 public final class Authenticator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
@@ -125,10 +125,10 @@ public final class Authenticator implements AutoCloseable {
     this.results =
         Caffeine.newBuilder()
             .maximumSize(CACHED_MAX)
-            .expireAfterWrite(config.remember())
+            .expireAfterWrite(config.loginCacheTime())
             .ticker(nanoTime::getAsLong)
             .buildAsync();
-    this.checks = new PasswordChecks(config.checksAtOnce());
+    this.checks = new PasswordChecks(config.maxPasswordChecks());
     if (config.usersFile().isPresent()) {
       Path file = config.usersFile().get();
       UsersFile read = new UsersFile(file);

@@ -26,7 +26,9 @@ public final class SecretCheck {
   public void check(ClusterDocumentSettings document, Findings findings) {
     document.secretNames().forEach((key, name) -> checkReadable(key, name, findings));
     for (ZoneConfig zone : document.zones().values()) {
-      zone.security().clientCertificate().ifPresent(name -> checkCertificate(zone, name, findings));
+      zone.security()
+          .clientCertificateSecret()
+          .ifPresent(name -> checkCertificate(zone, name, findings));
     }
   }
 

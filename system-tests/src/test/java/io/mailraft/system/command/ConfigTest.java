@@ -260,7 +260,7 @@ class ConfigTest {
         + IntStream.range(1, 1000)
             .mapToObj(
                 n ->
-                    "  z%d: { connections: 5, throttle: 100/second, senderDomains: [%s] }\n"
+                    "  z%d: { connections: 5, rate: 100/second, senderDomains: [%s] }\n"
                         .formatted(
                             n,
                             IntStream.range(0, 10)

@@ -49,7 +49,7 @@ class ProxyClusterTest {
               host: 127.0.0.1
               port: %d
               connections: 6
-              poolHash: recipient-domain
+              poolHash: recipient_domain
               pool:
                 - { address: %s, name: a.example, proxy: { haproxy: "%s" } }
                 - { address: %s, name: b.example, proxy: { socks5: "%s", auth: { user: ann, secret: proxy } } }

@@ -184,7 +184,7 @@ class ThrottledClusterTest {
     String document =
         """
         zones:
-          default: { connections: 60, host: 127.0.0.1, port: ${port}, throttle: 50/second }
+          default: { connections: 60, host: 127.0.0.1, port: ${port}, rate: 50/second }
         receivers:
           few.example: { connections: 4, per: cluster }
         """;
@@ -201,7 +201,7 @@ class ThrottledClusterTest {
   void the_connection_limit_of_a_zone_holds_while_nodes_are_killed_and_restarted()
       throws Exception {
     String document =
-        "zones: { default: { connections: 5, host: 127.0.0.1, port: ${port}, throttle: 100/second }"
+        "zones: { default: { connections: 5, host: 127.0.0.1, port: ${port}, rate: 100/second }"
             + " }\n";
     try (ZoneRun run = ZoneRun.start(3, document)) {
       for (NodeProcess target : List.copyOf(run.cluster.nodes())) {

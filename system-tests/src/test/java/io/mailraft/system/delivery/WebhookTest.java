@@ -149,7 +149,7 @@ class WebhookTest {
   private void killLeader(ClusterRun run, int messages) throws Exception {
     try (WebhookReceiver receiver = new WebhookReceiver()) {
       NodeProcess leader = run.cluster.awaitLeader("control", ClusterRun.TIMEOUT);
-      apply(leader, receiver, "batch: 50", "");
+      apply(leader, receiver, "maxEventsPerRequest: 50", "");
       int expected = messages * (RECIPIENTS + 1);
       receiver.script(
           _ -> {

@@ -83,9 +83,9 @@ class ZoneSourcesTest {
       default: { host: 127.0.0.1, port: ${port} }
       listed: { host: 127.0.0.1, port: %10$d, %2$s }
       grey: { %1$s, %2$s }
-      from: { %1$s, %2$s, poolHash: from }
-      narrow: { %1$s, %2$s, poolHash: from, connections: 3 }
-      domain: { %1$s, %2$s, poolHash: recipient-domain }
+      from: { %1$s, %2$s, poolHash: sender }
+      narrow: { %1$s, %2$s, poolHash: sender, connections: 3 }
+      domain: { %1$s, %2$s, poolHash: recipient_domain }
       six: { host: "::1", port: %4$d, pool: [ { address: "::1" } ] }
       auto: { %3$s, %5$s, ipv6: auto, connections: 9 }
       prefer: { %3$s, %5$s, ipv6: prefer, connections: 9 }

@@ -65,7 +65,7 @@ class ZoneLeaseTest {
           bulk:
             host: 127.0.0.1
             port: ${port}
-            throttle: 40/second
+            rate: 40/second
             pool: [ { address: 127.0.0.11 }, { address: 127.0.0.14 } ]
         """;
     try (ZoneRun run = ZoneRun.start(3, document)) {

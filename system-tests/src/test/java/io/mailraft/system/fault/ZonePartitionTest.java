@@ -66,7 +66,7 @@ class ZonePartitionTest {
       cleanupStack.push(cluster::close);
       cluster.startAll(ClusterRun.TIMEOUT);
       String zone =
-          "host: %s, port: %d, throttle: 20/second, pool: [ { address: %s }, { address: %s } ]"
+          "host: %s, port: %d, rate: 20/second, pool: [ { address: %s }, { address: %s } ]"
               .formatted(
                   network.address(), sink.port(), network.address("n1"), network.address("n2"));
       NodeProcess other = cluster.node("n2");

@@ -132,7 +132,7 @@ public final class ApplicationServers implements AutoCloseable {
         "zones:",
         "  default: " + defaultZone,
         "  mx: { %s, %s, recipientDomains: ['*.%s'] }".formatted(port, retry, Receivers.DOMAIN),
-        "  pooled: { %s, %s, recipientDomains: ['*.%s'], poolHash: from, pool: [%s] }"
+        "  pooled: { %s, %s, recipientDomains: ['*.%s'], poolHash: sender, pool: [%s] }"
             .formatted(port, retry, Receivers.domain(MailKind.POOLED), pool),
         "  lingering: { %s, %s, recipientDomains: [%s], host: %s }"
             .formatted(port, retry, Receivers.domain(MailKind.LINGERING), network.address()),

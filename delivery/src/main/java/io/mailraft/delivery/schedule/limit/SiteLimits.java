@@ -60,7 +60,7 @@ public record SiteLimits(
    */
   public static SiteLimits of(
       ZoneAssignment plan, List<Throttle> binding, Route.ToSite route, String site, String source) {
-    Optional<Rate> zoneRate = plan.config().throttle();
+    Optional<Rate> zoneRate = plan.config().rate();
     Optional<PoolSource> warming =
         plan.sources().stream()
             .filter(each -> each.warmUp().isPresent())

@@ -214,7 +214,7 @@ public final class Rig implements AutoCloseable {
               zone.port(),
               zone.routing(),
               zone.pool(),
-              zone.throttle());
+              zone.rate());
       return this;
     }
 
@@ -240,7 +240,7 @@ public final class Rig implements AutoCloseable {
               zone.port(),
               zone.routing(),
               pool,
-              zone.throttle());
+              zone.rate());
       return this;
     }
 
@@ -458,7 +458,7 @@ public final class Rig implements AutoCloseable {
         zone.port(),
         zone.routing(),
         new ZonePool(Arrays.stream(sources).map(Rig::source).toList(), ipv6, hash),
-        zone.throttle());
+        zone.rate());
   }
 
   /** Returns a source that is selected before the others of its pool, however much it sends. */
@@ -593,7 +593,7 @@ public final class Rig implements AutoCloseable {
         zone.port(),
         zone.routing(),
         zone.pool(),
-        zone.throttle(),
+        zone.rate(),
         zone.receivers(),
         security,
         zone.identity(),
