@@ -101,6 +101,7 @@ public final class ListenerReader {
             section.flag("trustRouting", local),
             limits(section),
             section.integer("maxConnections", 1000, 1, CONNECTIONS_MAX),
+            !section.has("maxConnections"),
             section.integer("maxConnectionsPerAddress", 200, 1, CONNECTIONS_MAX),
             section.duration("commandTimeout", Duration.ofMinutes(5), TIMEOUT_MIN, TIMEOUT_MAX),
             section.duration("dataTimeout", Duration.ofHours(1), TIMEOUT_MIN, TIMEOUT_MAX),
@@ -124,7 +125,8 @@ public final class ListenerReader {
         section.integer("maxRecipients", usual.maxRecipients(), 1, 100_000),
         (int) section.size("maxLineBytes", usual.maxLineBytes(), 998, 16 * MIB),
         (int) section.size("maxHeaderBytes", usual.maxHeaderBytes(), KIB, 64 * MIB),
-        section.integer("maxReceivedHeaders", usual.maxReceivedHeaders(), 1, 1000));
+        section.integer("maxReceivedHeaders", usual.maxReceivedHeaders(), 1, 1000),
+        !section.has("maxMessageBytes"));
   }
 
   /**
@@ -156,8 +158,10 @@ public final class ListenerReader {
                 1, // A return path identifies one delivery.
                 100_000,
                 (int) MIB,
-                35),
+                35,
+                false),
             section.integer("maxConnections", 100, 1, CONNECTIONS_MAX),
+            !section.has("maxConnections"),
             section.integer("maxConnectionsPerAddress", 5, 1, CONNECTIONS_MAX),
             Duration.ofMinutes(5),
             Duration.ofMinutes(10),

@@ -22,6 +22,7 @@ import java.util.Optional;
  *     only if the listener is on loopback and has no proxies
  * @param limits limits of each message
  * @param maxConnections maximum number of open connections; lower if the heap is too small for them
+ * @param isDefaultMaxConnections whether the settings leave {@code maxConnections} at its default
  * @param maxConnectionsPerAddress maximum number of open connections of one IPv4 address or IPv6
  *     /64
  * @param commandTimeout timeout of a complete command line, however slowly it arrives (RFC 5321
@@ -50,6 +51,7 @@ public record SmtpConfig(
     boolean trustRouting,
     MessageLimits limits,
     int maxConnections,
+    boolean isDefaultMaxConnections,
     int maxConnectionsPerAddress,
     Duration commandTimeout,
     Duration dataTimeout,

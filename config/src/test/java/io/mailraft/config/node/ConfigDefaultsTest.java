@@ -56,6 +56,7 @@ final class ConfigDefaultsTest {
     assertThat(smtp.limits().maxHeaderBytes()).isEqualTo(1_048_576);
     assertThat(smtp.limits().maxReceivedHeaders()).isEqualTo(35);
     assertThat(smtp.maxConnections()).isEqualTo(1000);
+    assertThat(smtp.isDefaultMaxConnections()).isTrue();
     assertThat(smtp.maxConnectionsPerAddress()).isEqualTo(200);
     assertThat(smtp.commandTimeout()).isEqualTo(Duration.ofMinutes(5));
     assertThat(smtp.dataTimeout()).isEqualTo(Duration.ofHours(1));
@@ -223,5 +224,13 @@ final class ConfigDefaultsTest {
   void a_node_of_another_name_is_its_own_only_peer() throws ConfigException {
     assertThat(ConfigLoader.parse("node: { id: mx7 }", "f").cluster().peers())
         .containsOnlyKeys("mx7");
+  }
+
+  @Test
+  void untrusted_accounts_lower_the_message_size_only_if_it_is_not_set() throws Exception {
+    MailraftConfig sized = ConfigLoader.parse("http: { maxMessageBytes: 1GiB }", "f");
+    assertThat(sized.smtp().getFirst().limits().forUntrustedAccounts().maxMessageBytes())
+        .isEqualTo(25L << 20);
+    assertThat(sized.http().limits().forUntrustedAccounts().maxMessageBytes()).isEqualTo(1L << 30);
   }
 }

@@ -161,8 +161,9 @@ final class ConfigMappingTest {
                 List.of(Cidr.parse("203.0.113.1/32")),
                 List.of(Cidr.parse("203.0.113.2/32")),
                 true,
-                new MessageLimits(3_221_225_472L, 200, 998, 524_288, 50),
+                new MessageLimits(3_221_225_472L, 200, 998, 524_288, 50, false),
                 300,
+                false,
                 7,
                 Duration.ofSeconds(30),
                 Duration.ofHours(2),
@@ -191,7 +192,7 @@ final class ConfigMappingTest {
                 true,
                 true,
                 Set.of("relay.example", "mx.example", LocalHostName.get().toLowerCase(Locale.ROOT)),
-                new MessageLimits(2048, 3, 1004, 5120, 6),
+                new MessageLimits(2048, 3, 1004, 5120, 6, false),
                 Duration.ofMinutes(7),
                 Duration.ofHours(8)));
     assertThat(config.access())

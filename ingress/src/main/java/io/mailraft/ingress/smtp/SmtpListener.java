@@ -18,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 import org.subethamail.smtp.internal.server.CommandHandler;
 import org.subethamail.smtp.server.SMTPServer;
 import org.subethamail.smtp.server.Session;
@@ -124,17 +123,19 @@ public final class SmtpListener implements AutoCloseable {
     server = Optional.of(starting);
     listening = Optional.of(socket);
     deadlines.start(context.config().name(), tasks);
-    LOG.info("SMTP listener started name={} address={}", context.config().name(), address());
-    if (connectionsMax < context.config().maxConnections()) {
-      // The default heap holds about 600 of the default 1,000 sessions with TLS.
-      boolean severe = 2 * connectionsMax < context.config().maxConnections();
-      LOG.atLevel(severe ? Level.WARN : Level.INFO)
-          .log(
-              "SMTP connection limit reduced because the heap is too small; increase it with"
-                  + " MAILRAFT_JAVA_OPTS=-Xmx...: listener={} limit={} maxConnections={}",
-              context.config().name(),
-              connectionsMax,
-              context.config().maxConnections());
+    LOG.info(
+        "SMTP listener started name={} address={} maxConnections={}",
+        context.config().name(),
+        address(),
+        connectionsMax);
+    if (connectionsMax < context.config().maxConnections()
+        && !context.config().isDefaultMaxConnections()) {
+      LOG.warn(
+          "SMTP connection limit reduced because the heap is too small; increase it with"
+              + " MAILRAFT_JAVA_OPTS=-Xmx...: listener={} limit={} maxConnections={}",
+          context.config().name(),
+          connectionsMax,
+          context.config().maxConnections());
     }
   }
 

@@ -39,7 +39,8 @@ class IncomingMessageTest {
   private static final byte[] CONTENT =
       "From: a@example.com\r\n\r\nbody\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  private static final MessageLimits LIMITS = new MessageLimits(1L << 20, 100, 998, 64 << 10, 35);
+  private static final MessageLimits LIMITS =
+      new MessageLimits(1L << 20, 100, 998, 64 << 10, 35, false);
 
   private final HeapBudget heap = new HeapBudget(64 << 10);
   private final OneCharge uploads = new OneCharge();
