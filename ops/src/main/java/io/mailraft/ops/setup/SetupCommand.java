@@ -166,6 +166,11 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
 
     if (!change.text().equals(file.text())) {
       file.check(change.text());
+      Optional<String> former =
+          ListenerOptions.hostname(editor).filter(name -> !name.equals(hostname));
+      if (usesAcme && former.isPresent()) {
+        file.addFormerName(former.get());
+      }
       file.write(change.text());
       out().println("Wrote " + file.path() + ".");
       change.notes().forEach(note -> out().println(ConsoleText.printable(note)));
@@ -177,7 +182,7 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
 
     SetupChecks checks = new SetupChecks(this, hostname);
     CheckFinding certificate =
-        usesAcme ? order(cluster, checks, records, hostname) : checks.certificateFiles();
+        usesAcme ? order(cluster, file, checks, records, hostname) : checks.certificateFiles();
     FirstMessage first =
         new FirstMessage(
             config, hostname, account, domain, givenRecipient.orElse("postmaster@" + domain));
@@ -403,8 +408,8 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
   }
 
   private CheckFinding order(
-      ClusterSetup cluster, SetupChecks checks, DomainInfo domain, String hostname)
-      throws AdminException, ConfigException, InterruptedException, SetupException {
+      ClusterSetup cluster, SetupFile file, SetupChecks checks, DomainInfo domain, String hostname)
+      throws AdminException, ConfigException, IOException, InterruptedException, SetupException {
     // Authorities limit failed orders, and one name without an address fails those of all nodes.
     if (domain.getHostRecordsList().stream()
         .filter(record -> !record.getType().equals("PTR"))
@@ -415,7 +420,8 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
           "not ordered, because DNS has no address for " + hostname,
           "publish its A record");
     }
-    cluster.addAcmeName(hostname, acmeDirectory);
+    cluster.setAcmeName(hostname, file.formerNames(), acmeDirectory);
+    file.clearFormerNames();
     return checks.orderCertificate();
   }
 

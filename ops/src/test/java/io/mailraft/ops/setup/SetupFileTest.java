@@ -64,6 +64,20 @@ class SetupFileTest {
   }
 
   @Test
+  void former_host_names_last_until_they_are_cleared() throws Exception {
+    setup(HOST, true);
+    file.addFormerName("a.example.com");
+    file.addFormerName("b.example.com");
+    file.addFormerName("a.example.com");
+    assertThat(new SetupFile(settings).formerNames())
+        .containsExactly("a.example.com", "b.example.com");
+    assertThat(ConfigLoader.load(settings).delivery().helo()).contains(HOST);
+
+    file.clearFormerNames();
+    assertThat(file.formerNames()).isEmpty();
+  }
+
+  @Test
   void a_later_run_changes_only_what_its_options_name() throws Exception {
     Path pem = Files.writeString(directory.resolve("a.pem"), "");
     setup(HOST, false, "--cert=" + pem, "--key=" + pem, "--smtps-port=0", "--listen=192.0.2.11");
