@@ -61,7 +61,7 @@ groups:
         annotations:
           summary: "Shards without a majority: {{ $value }}"
           description: Most replicas of a shard are down, so its mail waits. Other shards, if there are any, accept and deliver mail.
-          remedy: Run "mailraft status", and start the nodes that it names. If their disks are lost, run "mailraft shards --recover SHARD".
+          remedy: Run "mailraft status", and start the nodes that it names. If their disks are lost, run "mailraft shard recover SHARD".
           runbook: docs/operate/alerts/shard-out.md
 
       - alert: MailraftDiskNearlyFull
@@ -151,7 +151,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the delivered mail causes a complaint"
           description: Recipients mark mail of this cluster as spam. Large receivers expect less than 0.1 %, and filter or refuse mail from 0.3 % on.
-          remedy: "\"mailraft stats --by account --from 1d\" and \"--by tag\" show whose mail it is. Stop the campaign."
+          remedy: "\"mailraft stats --by account --since 1d\" and \"--by tag\" show whose mail it is. Stop the campaign."
           runbook: docs/operate/alerts/complaint-rate-high.md
 
       - alert: MailraftReportsUnassigned

@@ -57,7 +57,7 @@ services:
     network_mode: service:n1
     depends_on:
       n1: { condition: service_healthy }
-    entrypoint: [bash, -c, "mailraft account show app >/dev/null 2>&1 || mailraft account add --generate app && mailraft account login"]
+    entrypoint: [bash, -c, "mailraft account show app >/dev/null 2>&1 || mailraft account add --generate app && mailraft console login"]
     environment: { MAILRAFT_CONFIG_NODE_ID: n1 }
     volumes: ["n1:/var/lib/mailraft:ro", *secrets, *settings]
 

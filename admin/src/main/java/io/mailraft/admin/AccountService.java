@@ -324,7 +324,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
           if (!caller.adminPort() && !sessions.settings().passwords()) {
             throw new AccountException(
                 AccountException.Reason.FORBIDDEN,
-                "with console.passwords: false, only \"mailraft account login\" on a node creates login links");
+                "with console.passwords: false, only \"mailraft console login\" on a node creates login links");
           }
           // Without a name, an account gets a session of its own. Its changes must not appear as
           // those of an operator.

@@ -63,8 +63,9 @@ public final class Main {
     } catch (IllegalArgumentException e) {
       err.println("mailraft: " + e.getMessage());
       err.println(
-          "usage: mailraft start --help, mailraft node join --help, mailraft node rejoin --help,"
-              + " mailraft node recover --help, mailraft node move --help, mailraft config check --help, or mailraft account --help");
+          "\"mailraft "
+              + String.join(" ", name(words))
+              + " --help\" shows the arguments and options");
       return LocalCommand.USAGE;
     }
     if (command.asksHelp()) {
@@ -117,15 +118,19 @@ public final class Main {
     }
   }
 
+  /** Returns the first words, which are the name of the command. */
+  private static List<String> name(List<String> words) {
+    int length = words.indexOf("node") == 0 || words.indexOf("config") == 0 ? 2 : 1;
+    return words.subList(0, Math.min(words.size(), length));
+  }
+
   /**
    * Returns the command that the first words name, with its options.
    *
    * @throws IllegalArgumentException if the command or an option is unknown or invalid
    */
   private static LocalCommand command(List<String> words) {
-    int length =
-        Math.min(words.size(), words.indexOf("node") == 0 || words.indexOf("config") == 0 ? 2 : 1);
-    String name = String.join(" ", words.subList(0, length));
+    String name = String.join(" ", name(words));
     LocalCommand command =
         switch (name) {
           case "start" -> new StartCommand(Runtime.getRuntime()::halt);
@@ -137,7 +142,7 @@ public final class Main {
           case "read-data" -> new ReadDataCommand();
           default -> throw new IllegalArgumentException("unknown command " + name);
         };
-    command.readOptions(words.subList(length, words.size()));
+    command.readOptions(words.subList(name(words).size(), words.size()));
     return command;
   }
 }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     name = "recover",
     customSynopsis = "mailraft node recover [--without NAMES [--suspend]] [-d DIR | -c FILE]",
     description =
-        "Continues a cluster whose other nodes are lost, with the data of this stopped node. Without --without, only shows how new this data is. Use it if a majority of the disks is lost. Otherwise, \"mailraft node rejoin\" repairs a node, and \"mailraft shards --recover\" a shard.",
+        "Continues a cluster whose other nodes are lost, with the data of this stopped node. It only shows how new this data is, until --without names the lost nodes. Use it if a majority of the disks is lost. Otherwise, \"mailraft node rejoin\" repairs a node, and \"mailraft shard recover\" a shard.",
     footer =
         "Exit status: 0 if the data was shown or the node can be started, 2 for a wrong command line, 74 if other nodes run, or a file or disk cannot be used, 78 for invalid settings.")
 final class RecoverCommand extends LocalCommand {
@@ -131,7 +131,7 @@ final class RecoverCommand extends LocalCommand {
       separator = ", ";
     }
     return text.append(
-            "; if a majority of the cluster can run, start this node instead; \"mailraft shards --recover\" then continues a shard without a majority. Otherwise, stop them,"
+            "; if a majority of the cluster can run, start this node instead; \"mailraft shard recover\" then continues a shard without a majority. Otherwise, stop them,"
                 + " and continue with the node that has the newest data")
         .toString();
   }

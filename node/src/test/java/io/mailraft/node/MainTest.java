@@ -44,7 +44,7 @@ class MainTest {
     assertThat(run("start", "--confg")).isEqualTo(2);
     assertThat(err.toString(StandardCharsets.UTF_8))
         .startsWith(
-            "mailraft: unknown option --confg; did you mean --config?\nusage: mailraft start");
+            "mailraft: unknown option --confg; did you mean --config?\n\"mailraft start --help\" shows");
   }
 
   @ParameterizedTest

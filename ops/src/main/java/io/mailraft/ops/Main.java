@@ -4,18 +4,19 @@ import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.ops.account.AccountCommand;
 import io.mailraft.ops.account.AuditCommand;
+import io.mailraft.ops.account.ConsoleCommand;
 import io.mailraft.ops.account.DkimCommand;
 import io.mailraft.ops.account.DomainCommand;
 import io.mailraft.ops.account.QuotaCommand;
 import io.mailraft.ops.account.SecretCommand;
 import io.mailraft.ops.backup.BackupCommand;
-import io.mailraft.ops.backup.ExportCommand;
+import io.mailraft.ops.backup.ExtractCommand;
 import io.mailraft.ops.backup.RestoreCommand;
 import io.mailraft.ops.cluster.CertificateCommand;
 import io.mailraft.ops.cluster.DemoCommand;
 import io.mailraft.ops.cluster.InitCommand;
 import io.mailraft.ops.cluster.NodeCommand;
-import io.mailraft.ops.cluster.ShardsCommand;
+import io.mailraft.ops.cluster.ShardCommand;
 import io.mailraft.ops.cluster.StatusCommand;
 import io.mailraft.ops.cluster.VerifyStateCommand;
 import io.mailraft.ops.cluster.WarmUpCommand;
@@ -36,6 +37,7 @@ import io.mailraft.ops.message.ActionCommand;
 import io.mailraft.ops.message.EventsCommand;
 import io.mailraft.ops.message.LogCommand;
 import io.mailraft.ops.message.MessageCommand;
+import io.mailraft.ops.message.OperationCommand;
 import io.mailraft.ops.message.QueueCommand;
 import io.mailraft.ops.message.ResumeCommand;
 import io.mailraft.ops.message.SuppressionCommand;
@@ -80,12 +82,13 @@ import picocli.CommandLine.UnmatchedArgumentException;
       QuotaCommand.class,
       SuppressionCommand.class,
       AccountCommand.class,
+      ConsoleCommand.class,
       AuditCommand.class,
-      ShardsCommand.class,
+      ShardCommand.class,
       VerifyStateCommand.class,
       BackupCommand.class,
       RestoreCommand.class,
-      ExportCommand.class,
+      ExtractCommand.class,
       DomainCommand.class,
       DkimCommand.class,
       SecretCommand.class,
@@ -98,6 +101,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       SendCommand.class,
       TraceCommand.class,
       MessageCommand.class,
+      OperationCommand.class,
       EventsCommand.class,
       LogCommand.class,
       CompletionCommand.class
@@ -156,17 +160,22 @@ public final class Main {
   }
 
   public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
-    CommandLine line = commands(args.length == 0 ? "" : args[0]);
-    BaseCommand.prepare(line);
-    AdminCommand.addServerOptions(line);
+    CommandLine line = definition(args.length == 0 ? "" : args[0]);
     line.setExecutionStrategy(AdminCommand::execute);
     line.setOut(out);
     line.setErr(err);
     line.setColorScheme(CommandLine.Help.defaultColorScheme(ansi));
-    line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setExecutionExceptionHandler(Main::explain);
     line.setParameterExceptionHandler(Main::rejectArguments);
     return line.execute(untilUnknownCommand(line, args));
+  }
+
+  /** Returns the {@link #commands} for a name, with their common options. */
+  static CommandLine definition(String name) {
+    CommandLine line = commands(name);
+    BaseCommand.prepare(line);
+    AdminCommand.addServerOptions(line);
+    return line.setCaseInsensitiveEnumValuesAllowed(true);
   }
 
   /**

@@ -29,7 +29,7 @@ final class UnknownCommand {
           entry("pause", use("suspend")),
           entry("logs", use("log search")),
           entry("user", use("account")),
-          entry("console", use("account login")),
+          entry("export", use("backup", "extract")),
           entry("install", use("setup")),
           entry("version", use("--version")),
           entry("node list", use("status")),

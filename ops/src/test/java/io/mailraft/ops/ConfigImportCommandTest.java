@@ -36,14 +36,15 @@ final class ConfigImportCommandTest {
     Path output = directory.resolve("new");
     assertThat(run(main)).isEqualTo(1);
     assertThat(err.toString()).contains("--accept virtual_alias_maps", "--accept defer_transports");
-    assertThat(run(main, "-o", output.toString(), "--accept", "defer_transports")).isEqualTo(1);
+    assertThat(run(main, "--output-dir", output.toString(), "--accept", "defer_transports"))
+        .isEqualTo(1);
     assertThat(out.toString()).isEmpty();
     assertThat(output).doesNotExist();
 
     assertThat(
             run(
                 main,
-                "-o",
+                "--output-dir",
                 output.toString(),
                 "--accept",
                 "defer_transports",
@@ -65,7 +66,7 @@ final class ConfigImportCommandTest {
   @Test
   void no_file_is_written_if_one_exists() throws IOException {
     Files.createFile(directory.resolve("cluster.yaml"));
-    assertThat(run("", "-o", directory.toString())).isEqualTo(1);
+    assertThat(run("", "--output-dir", directory.toString())).isEqualTo(1);
     assertThat(directory.resolve("mailraft.yaml")).doesNotExist();
   }
 }

@@ -27,6 +27,8 @@ import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.RouteResponse;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
+import io.mailraft.api.admin.SummarizeQueueRequest;
+import io.mailraft.api.admin.SummarizeQueueResponse;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.TrafficMinute;
 import io.mailraft.api.admin.VerifyStateRequest;
@@ -77,6 +79,7 @@ class MainTest {
   private final StringWriter err = new StringWriter();
   private StatusResponse status = READY;
   private ListProblemsResponse problems = ListProblemsResponse.getDefaultInstance();
+  private SummarizeQueueResponse queue = SummarizeQueueResponse.getDefaultInstance();
   private VerifyStateResponse verified = EQUAL;
   private final List<RouteRequest> routeRequests = new CopyOnWriteArrayList<>();
   private RouteResponse routed = RouteResponse.getDefaultInstance();
@@ -121,6 +124,13 @@ class MainTest {
                 })
             .addService(
                 new QueueAdminGrpc.QueueAdminImplBase() {
+                  @Override
+                  public void summarizeQueue(
+                      SummarizeQueueRequest request, StreamObserver<SummarizeQueueResponse> reply) {
+                    reply.onNext(queue);
+                    reply.onCompleted();
+                  }
+
                   @Override
                   public void why(WhyRequest request, StreamObserver<WhyResponse> reply) {
                     if (!request.getId().equals(ID)) {
@@ -267,11 +277,39 @@ class MainTest {
   }
 
   @Test
+  void an_empty_queue_is_a_success_but_not_one_that_is_still_being_counted() {
+    assertThat(run("queue", "--server", address(), "--by", "account", "--timeout", "1s"))
+        .isEqualTo(1);
+    assertThat(out.toString()).contains("still being counted");
+    queue = SummarizeQueueResponse.newBuilder().setAgesMillis(1).setNowMillis(1).build();
+    assertThat(run("queue", "--server", address())).isZero();
+    assertThat(out.toString()).endsWith("No mail waits.\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          status --timeout 10           | is not a duration
+          send a@example.com --wait 60  | is not a duration
+          top --interval 26s            | --interval must be 1s to 25s
+          stats --by domain             | is not one of account, sender-domain,
+          backup file --output json     | no output in JSON
+          restore file --output json    | no output in JSON
+          suppression export -o json    | no output in JSON
+          """)
+  void a_value_that_a_command_cannot_use_is_refused(String command, String error) {
+    assertThat(run(command.split(" ", -1))).isEqualTo(2);
+    assertThat(err.toString()).contains(error);
+  }
+
+  @Test
   void times_can_be_dates() {
     assertThat(new PastTime().convert("2026-11-01")).isEqualTo("2026-11-01T00:00:00Z");
     assertThat(new PastTime().convert("2026-11-01T10:00+02:00")).isEqualTo("2026-11-01T08:00:00Z");
     assertThat(Times.future("2999-01-31")).isEqualTo("2999-01-31T00:00:00Z");
-    assertThat(run("stats", "--from", "2026-13-01")).isEqualTo(2);
+    assertThat(run("stats", "--since", "2026-13-01")).isEqualTo(2);
     assertThat(err.toString()).contains("'2026-13-01' is not a time, like 2030-01-31");
     assertThat(run("account", "add", "--generate", "--expire", "2020-01-01", "a")).isEqualTo(2);
     assertThat(err.toString()).contains("'2020-01-01' is in the past");
@@ -386,7 +424,7 @@ class MainTest {
                 "--header",
                 "X-Sending-Zone: nowhere",
                 "--header=X-A: b",
-                "--origin",
+                "--client",
                 "192.0.2.1",
                 "--listener",
                 "feeder"))

@@ -188,7 +188,7 @@ public final class ClusterNotices {
       return Optional.empty();
     }
     return Optional.of(
-        "the queue accepts %d deliveries per second, and only %d of %d nodes can lead its shards; to spread this work, run \"mailraft shards --increase-to %d\""
+        "the queue accepts %d deliveries per second, and only %d of %d nodes can lead its shards; to spread this work, run \"mailraft shard increase --to %d\""
             .formatted(rate, shards, nodes, useful));
   }
 }

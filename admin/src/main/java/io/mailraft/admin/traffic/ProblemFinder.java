@@ -195,7 +195,7 @@ final class ProblemFinder {
                   "start the missing nodes; a majority must be running"
                       + (groups.getFirst().leader().isEmpty()
                           ? ". If a majority is lost permanently, stop a remaining node and run \"mailraft node recover\" there"
-                          : ". If the disks of a shard are lost, run \"mailraft shards --recover SHARD\""))
+                          : ". If the disks of a shard are lost, run \"mailraft shard recover SHARD\""))
               .build());
     }
   }
@@ -210,7 +210,7 @@ final class ProblemFinder {
             "this part is stored on "
                 + String.join(", ", replicas)
                 + (missing.isEmpty() ? "" : "; not reachable: " + String.join(", ", missing)),
-            "start the missing nodes; if their disks are lost, run \"mailraft shards --recover "
+            "start the missing nodes; if their disks are lost, run \"mailraft shard recover "
                 + shard
                 + "\"")
         .build();
@@ -226,7 +226,7 @@ final class ProblemFinder {
                         "shard-out",
                         "Mail waits because of an internal error",
                         FailedRecordException.describe(record),
-                        "\"mailraft shards --skip-record "
+                        "\"mailraft shard skip-record "
                             + shard
                             + "\" shows the error, and what a skip would lose")
                     .build());

@@ -132,7 +132,7 @@ final class RateProblems {
         .setText(text)
         .setCause(cause)
         .setRemedy(
-            "find the sender with \"mailraft stats --by account --from 1d\", and the receiver with --by receiver")
+            "find the sender with \"mailraft stats --by account --since 1d\", and the receiver with --by receiver")
         .build();
   }
 }

@@ -159,7 +159,7 @@ function SignIn({ failure, onDone }) {
       <h1><${Mark} />Mailraft</h1>
       ${methods.singleSignOn && html`<p><a class="button" href=${methods.singleSignOn}>Continue with single sign-on</a></p>`}
       <p>${methods.singleSignOn ? "Or run" : "To sign in, run"} this command on a node, and open the link that it prints:</p>
-      <pre>mailraft account login</pre>
+      <pre>mailraft console login</pre>
       <form onSubmit=${submit(() => signIn(link.trim().split(LOGIN).at(-1)))}>
         <${Field} label="Or paste the link" value=${link} onInput=${setLink} required />
         <button disabled=${running}>Sign in</button>

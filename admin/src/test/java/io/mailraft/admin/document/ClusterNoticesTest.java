@@ -13,11 +13,11 @@ class ClusterNoticesTest {
   void a_busy_leader_should_share_its_work() {
     assertThat(ClusterNotices.moreShards(3, 1, BUSY))
         .hasValue(
-            "the queue accepts 1250 deliveries per second, and only 1 of 3 nodes can lead its shards; to spread this work, run \"mailraft shards --increase-to 3\"");
+            "the queue accepts 1250 deliveries per second, and only 1 of 3 nodes can lead its shards; to spread this work, run \"mailraft shard increase --to 3\"");
     assertThat(ClusterNotices.moreShards(20, 1, BUSY))
         .get()
         .asString()
-        .contains("--increase-to 16");
+        .contains("increase --to 16");
   }
 
   @Test

@@ -128,8 +128,7 @@ public final class SessionCalls {
             PATH,
             HttpStatus.FORBIDDEN,
             "InvalidLogin",
-            "the login link is unknown, used or expired; create one with \"mailraft account"
-                + " login\"");
+            "the login link is unknown, used or expired; create one with \"mailraft console login\"");
       }
       audit.accept(session.get().account().name(), context.clientAddress().getHostAddress());
       return begun(context, request, begun.get(), session.get());

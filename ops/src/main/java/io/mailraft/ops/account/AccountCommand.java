@@ -4,18 +4,12 @@ import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
-import io.mailraft.api.admin.CreateLoginRequest;
-import io.mailraft.api.admin.CreateLoginResponse;
-import io.mailraft.api.admin.EndSessionsRequest;
-import io.mailraft.api.admin.EndSessionsResponse;
 import io.mailraft.api.admin.GetAccountRequest;
 import io.mailraft.api.admin.ImportAccountsRequest;
 import io.mailraft.api.admin.ImportAccountsResponse;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.ListAccountsRequest;
 import io.mailraft.api.admin.ListAccountsResponse;
-import io.mailraft.api.admin.ListSessionsRequest;
-import io.mailraft.api.admin.ListSessionsResponse;
 import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.RemoveAccountResponse;
 import io.mailraft.api.admin.RemoveKeyRequest;
@@ -349,6 +343,7 @@ public final class AccountCommand extends AdminCommand {
     RemoveAccountRequest request =
         RemoveAccountRequest.newBuilder().setName(name).setReason(reason.text()).build();
     RemoveAccountResponse removed = rpc(AccountsGrpc.getRemoveAccountMethod(), request);
+    output(removed, _ -> {});
     err().println(ConsoleText.printable("removed " + name));
     notices(removed.getNoticesList());
     return 0;
@@ -386,92 +381,6 @@ public final class AccountCommand extends AdminCommand {
           out.println(
               "In the same change, set auth: { required: true } in each listener beyond loopback or"
                   + " behind a proxy. Without the file, they admit the networks in allow without a login.");
-        });
-    return 0;
-  }
-
-  @Command(
-      name = "login",
-      description = {
-        "Prints a link that opens the web console once, within ten minutes.",
-        "Without NAME, the session is yours, with the role admin."
-      })
-  int login(
-      @Parameters(
-              index = "0",
-              paramLabel = "NAME",
-              arity = "0..1",
-              description = "Account of the session.")
-          Optional<String> name)
-      throws AdminException {
-    CreateLoginRequest request =
-        CreateLoginRequest.newBuilder().setAccount(name.orElse("")).build();
-    CreateLoginResponse login = rpc(AccountsGrpc.getCreateLoginMethod(), request);
-    output(login, out -> out.println(login.getUrl()));
-    return 0;
-  }
-
-  @Command(
-      name = "logout",
-      description = {
-        "Ends sessions of the web console on all nodes, and deletes their unused links.",
-        "Without NAME, it ends all sessions from \"mailraft account login\" without a name."
-      })
-  int logout(
-      @Parameters(
-              index = "0",
-              paramLabel = "NAME",
-              arity = "0..1",
-              description = "Account of the sessions.")
-          Optional<String> name,
-      @Option(names = "--all", description = "End all sessions, with and without an account.")
-          boolean all,
-      @Option(
-              names = "--session",
-              paramLabel = "ID",
-              description = "End only this session of \"mailraft account sessions\".")
-          Optional<String> session,
-      @Mixin ReasonOption reason)
-      throws AdminException {
-    EndSessionsRequest request =
-        EndSessionsRequest.newBuilder()
-            .setAccount(name.orElse(""))
-            .setAll(all)
-            .setId(session.orElse(""))
-            .setReason(reason.text())
-            .build();
-    EndSessionsResponse ended = rpc(AccountsGrpc.getEndSessionsMethod(), request);
-    output(
-        ended,
-        out -> {
-          out.println("Sessions ended: " + ended.getSessions());
-          out.println("Unused links deleted: " + ended.getLogins());
-        });
-    return 0;
-  }
-
-  @Command(
-      name = "sessions",
-      description = "Lists the open sessions of the web console, newest first.")
-  int sessions() throws AdminException {
-    ListSessionsResponse open =
-        rpc(AccountsGrpc.getListSessionsMethod(), ListSessionsRequest.getDefaultInstance());
-    output(
-        open,
-        out -> {
-          ConsoleText.Table table =
-              new ConsoleText.Table("ID", "USER", "SIGNED IN BY", "FROM", "SINCE", "UNTIL");
-          open.getSessionsList()
-              .forEach(
-                  session ->
-                      table.row(
-                          session.getId(),
-                          session.getAccount(),
-                          session.getMethod(),
-                          session.getAddress(),
-                          ConsoleText.time(session.getSinceMillis()),
-                          ConsoleText.time(session.getUntilMillis())));
-          table.print(out);
         });
     return 0;
   }
@@ -567,6 +476,7 @@ public final class AccountCommand extends AdminCommand {
               .setReason(reason.text())
               .build();
       RemoveKeyResponse removed = rpc(AccountsGrpc.getRemoveKeyMethod(), request);
+      output(removed, _ -> {});
       err().println(ConsoleText.printable("removed " + id));
       notices(
           removed.getCreatedList().stream()

@@ -6,7 +6,6 @@ import io.mailraft.api.admin.ListAuditEntriesRequest;
 import io.mailraft.api.admin.ListAuditEntriesResponse;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ExitStatus;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -18,8 +17,7 @@ import picocli.CommandLine.Parameters;
     name = "audit",
     description = {
       "Shows who changed the cluster, when, from where and why; newest changes first.",
-      "Exit status: 0; 1 if there are no such changes; 2 if the input is invalid; 3 if the node"
-          + " cannot be reached."
+      "Exit status: 0, also if there are none; 2 if the input is invalid; 3 if the node cannot be reached."
     })
 public final class AuditCommand extends AdminCommand implements Callable<Integer> {
 
@@ -66,7 +64,7 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
             print(response, out);
           }
         });
-    return response.getEntriesCount() == 0 ? ExitStatus.FAILED : 0;
+    return 0;
   }
 
   private static void print(ListAuditEntriesResponse response, PrintWriter out) {

@@ -176,7 +176,9 @@ public final class DomainCommand extends AdminCommand {
         + ")";
   }
 
-  @Command(name = "list", description = "Lists the domains, and the pending claims of accounts.")
+  @Command(
+      name = "list",
+      description = "Lists the domains, also the pending ones that an account has not proved yet.")
   int list(
       @Option(
               names = "--account",

@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.admin.ListSecretsRequest;
 import io.mailraft.api.admin.ListSecretsResponse;
 import io.mailraft.api.admin.RemoveSecretRequest;
+import io.mailraft.api.admin.RemoveSecretResponse;
 import io.mailraft.api.admin.SecretInfo;
 import io.mailraft.api.admin.SecretsGrpc;
 import io.mailraft.api.admin.SetSecretRequest;
+import io.mailraft.api.admin.SetSecretResponse;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
@@ -57,11 +59,11 @@ public final class SecretCommand extends AdminCommand {
           Optional<Path> file)
       throws AdminException {
     ByteString value = file.isPresent() ? read(file.get()) : prompt(name);
-    var _ =
+    SetSecretResponse set =
         rpc(
             SecretsGrpc.getSetSecretMethod(),
             SetSecretRequest.newBuilder().setName(name).setValue(value).build());
-    out().println("Secret " + ConsoleText.printable(name) + " set.");
+    output(set, out -> out.println("Secret " + ConsoleText.printable(name) + " set."));
     return 0;
   }
 
@@ -134,8 +136,8 @@ public final class SecretCommand extends AdminCommand {
       throws AdminException {
     RemoveSecretRequest request =
         RemoveSecretRequest.newBuilder().setName(name).setReason(reason.text()).build();
-    var _ = rpc(SecretsGrpc.getRemoveSecretMethod(), request);
-    out().println("Secret " + ConsoleText.printable(name) + " removed.");
+    RemoveSecretResponse removed = rpc(SecretsGrpc.getRemoveSecretMethod(), request);
+    output(removed, out -> out.println("Secret " + ConsoleText.printable(name) + " removed."));
     return 0;
   }
 }

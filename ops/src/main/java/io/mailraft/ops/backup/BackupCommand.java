@@ -77,6 +77,7 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
 
   @Override
   public Integer call() throws AdminException {
+    refuseJson();
     Instant now = Instant.now(); // Wall clock: people find a backup by the time in its name.
     Path file =
         Files.isDirectory(target)

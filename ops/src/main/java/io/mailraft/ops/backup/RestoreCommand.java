@@ -60,6 +60,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
 
   @Override
   public Integer call() throws AdminException {
+    refuseJson();
     BackupEnd end;
     BackupHeader header;
     try {

@@ -112,7 +112,7 @@ public final class DemoCommand extends BaseCommand implements Callable<Integer> 
       Which customer causes the bounces? Stop this customer, and end the block.
       Did %s get the message about her order?
 
-    Commands need -c %s, for example "account login" for another link.
+    Commands need -c %s, for example "console login" for another link.
     Ctrl+C ends the demo."""
                   .formatted(
                       demo.loginLink(),

@@ -54,7 +54,7 @@ final class NodeDrainCommand extends AdminCommand implements Callable<Integer> {
 
   @Option(
       names = "--wait",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       defaultValue = "5m",
       description =
           "Time after which the command ends while the drain continues (default: ${DEFAULT-VALUE});"

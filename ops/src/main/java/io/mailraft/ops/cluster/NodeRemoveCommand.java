@@ -46,7 +46,7 @@ final class NodeRemoveCommand extends AdminCommand implements Callable<Integer> 
 
   @Option(
       names = "--wait",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       defaultValue = "5m",
       description =
           "Time after which the command ends while the removal continues (default:"

@@ -39,8 +39,8 @@ final class NodeRotateKeysCommand extends AdminCommand implements Callable<Integ
       A disk with the old keys still has the following. Replace it if the disk is in other hands:
         DKIM keys          remove waiting keys; mailraft dkim rotate DOMAIN; then remove the old DNS record
         stored secrets     passwords of relay hosts, secrets of webhooks and hooks, keys of SRS and of
-                           return paths: mailraft secret list, mailraft secret set NAME
-        password hashes    mailraft account set NAME; API keys cannot be guessed from their hashes
+                           return paths: mailraft secret list; mailraft secret set NAME
+        password hashes    mailraft account set NAME --password; API keys cannot be guessed from hashes
         other data         queued mail, the cluster document, the private keys of the listeners, the
                            passphrase of backups""";
 
@@ -51,7 +51,7 @@ final class NodeRotateKeysCommand extends AdminCommand implements Callable<Integ
 
   @Option(
       names = "--wait",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       defaultValue = "5m",
       description =
           "Time after which the command ends while the rotation continues (default:"

@@ -34,7 +34,7 @@ final class NodeTokenCommand extends AdminCommand implements Callable<Integer> {
 
   @Option(
       names = "--valid",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       defaultValue = "1h",
       description = "Time until the token expires, at most 7d (default: ${DEFAULT-VALUE}).")
   private String validity = "1h";

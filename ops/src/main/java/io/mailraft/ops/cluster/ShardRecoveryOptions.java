@@ -22,38 +22,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** Options of {@code mailraft shards} that recover a shard, and their dialog. */
+/** Options of the commands that recover a shard, and their dialog. */
 final class ShardRecoveryOptions {
 
   private static final long INTERVAL_MILLIS = 200;
 
-  @Option(
-      names = "--recover",
-      paramLabel = "SHARD",
-      description =
-          "Continues a shard whose majority is lost permanently, like shard-0, with its newest remaining replica. Shows what can be lost, and asks for a confirmation.")
-  private String recovered = "";
-
-  @Option(
-      names = "--give-up",
-      paramLabel = "SHARD",
-      description =
-          "Continues a shard of which no replica is left. All its mail is lost. Asks for a confirmation.")
-  private String givenUp = "";
-
-  @Option(
-      names = "--skip-record",
-      paramLabel = "SHARD",
-      description =
-          "Continues a shard without the record that its replicas cannot apply. Shows what is lost, and asks for a confirmation.")
-  private String stopped = "";
+  @Parameters(paramLabel = "SHARD", description = "Name of the shard, like shard-0.")
+  private String shard = "";
 
   @Option(
       names = "--reason",
       paramLabel = "TEXT",
       description =
-          "Reason of --recover, --give-up or --skip-record for the audit log, at most 700 characters. Without it, they only show what they would do.")
+          "Reason for the audit log, at most 700 characters. Without it, the command only shows what it would do.")
   private String reason = "";
 
   @Option(
@@ -61,21 +44,9 @@ final class ShardRecoveryOptions {
       description = "Continues the shard without a question. Required without a terminal.")
   private boolean yes;
 
-  boolean isRequested() {
-    return !recovered.isEmpty() || !givenUp.isEmpty() || !stopped.isEmpty();
-  }
-
-  boolean isAmbiguous() {
-    return Stream.of(recovered, givenUp, stopped).filter(shard -> !shard.isEmpty()).count() > 1;
-  }
-
   /** Shows the plan, carries it out after a confirmation, and returns the exit status. */
-  int run(AdminCommand command, Duration waitMax) throws AdminException, InterruptedException {
-    if (!stopped.isEmpty()) {
-      return skip(command, waitMax);
-    }
-    boolean givesUp = !givenUp.isEmpty();
-    String shard = givesUp ? givenUp : recovered;
+  int recover(AdminCommand command, boolean givesUp, Duration waitMax)
+      throws AdminException, InterruptedException {
     ShardRecoveryPlan plan =
         command.rpc(
             NodesGrpc.getPlanShardRecoveryMethod(),
@@ -83,14 +54,14 @@ final class ShardRecoveryOptions {
     command.output(plan, out -> print(plan, out));
     command.out().flush();
     if (!givesUp && plan.getRecordFailed()) {
-      return unchanged(command, "run: mailraft shards --skip-record " + shard, ExitStatus.FAILED);
+      return unchanged(command, "run: mailraft shard skip-record " + shard, ExitStatus.FAILED);
     }
     if (givesUp != plan.getSource().isEmpty()) {
       return unchanged(
           command,
           givesUp
-              ? "a replica is left, so run: mailraft shards --recover " + shard
-              : "start a node with a replica, or run: mailraft shards --give-up " + shard,
+              ? "a replica is left, so run: mailraft shard recover " + shard
+              : "start a node with a replica, or run: mailraft shard give-up " + shard,
           ExitStatus.FAILED);
     }
     int refusal = confirm(command, (givesUp ? "Give up " : "Recover ") + shard + "?");
@@ -118,7 +89,7 @@ final class ShardRecoveryOptions {
             + (done.getRecordFailed()
                 ? ""
                 : " Remove each lost node with: mailraft node remove NAME"),
-        "the recovery continues; see \"mailraft shards\", and the log of node "
+        "the recovery continues; see \"mailraft shard list\", and the log of node "
             + done.getReplicas(0)
             + ". Replicas are copied only while all shards have a leader");
   }
@@ -137,17 +108,17 @@ final class ShardRecoveryOptions {
         : unchanged(command, "not confirmed", ExitStatus.FAILED);
   }
 
-  private int skip(AdminCommand command, Duration waitMax)
-      throws AdminException, InterruptedException {
+  /** As {@link #recover}, for a shard that a record has stopped. */
+  int skip(AdminCommand command, Duration waitMax) throws AdminException, InterruptedException {
     RecordSkipPlan plan =
         command.rpc(
             NodesGrpc.getPlanRecordSkipMethod(),
-            PlanShardRecoveryRequest.newBuilder().setShard(stopped).build());
+            PlanShardRecoveryRequest.newBuilder().setShard(shard).build());
     command.output(
         plan,
         out ->
             Stream.of(
-                    stopped
+                    shard
                         + " has stopped on "
                         + String.join(", ", plan.getNodesList())
                         + " at "
@@ -166,7 +137,7 @@ final class ShardRecoveryOptions {
         command.rpc(
             NodesGrpc.getSkipRecordMethod(),
             SkipRecordRequest.newBuilder()
-                .setShard(stopped)
+                .setShard(shard)
                 .setRecord(plan.getRecord())
                 .setAuthor(CurrentUser.name())
                 .setReason(reason)
@@ -175,12 +146,12 @@ final class ShardRecoveryOptions {
         command,
         waitMax,
         group ->
-            group.getName().equals(stopped)
+            group.getName().equals(shard)
                 && group.getAppliedIndex() > plan.getIndex()
                 && group.getAppliedIndex() >= group.getCommitIndex(),
-        stopped + " works again.",
+        shard + " works again.",
         "the record is skipped, but "
-            + stopped
+            + shard
             + " does not work yet; if another record has stopped it, repeat the command");
   }
 
@@ -200,11 +171,11 @@ final class ShardRecoveryOptions {
       out.println(
           "A record has stopped "
               + shard
-              + ". \"mailraft shards --skip-record "
+              + ". \"mailraft shard skip-record "
               + shard
               + "\" keeps its mail.");
       out.println(
-          "LOST with --give-up: all its mail "
+          "LOST with \"mailraft shard give-up\": all its mail "
               + ids
               + ". First save it with \"mailraft backup --data-dir\".");
       return;
@@ -216,7 +187,7 @@ final class ShardRecoveryOptions {
       out.println("LOST: all its mail " + ids + ", with timelines and idempotency keys.");
       out.println("Senders get no notification.");
       out.println(
-          "If an earlier --recover has not ended, its node can still have the mail: read its log first.");
+          "If an earlier recovery has not ended, its node can still have the mail: read its log first.");
     } else {
       out.println(
           "It would continue with the replica of "

@@ -193,7 +193,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           Long.toUnsignedString(group.getTerm()),
           Long.toUnsignedString(group.getAppliedIndex()),
           Long.toUnsignedString(group.getCommitIndex()),
-          ShardsCommand.replicas(group));
+          ShardCommand.replicas(group));
     }
     groups.print(out);
   }

@@ -82,6 +82,17 @@ public abstract class AdminCommand extends BaseCommand {
   }
 
   /**
+   * Refuses {@code --output json}, for a command that has only text.
+   *
+   * @throws picocli.CommandLine.ParameterException if JSON was requested
+   */
+  public final void refuseJson() {
+    if (json()) {
+      throw invalid("this command has no output in JSON; use its exit status");
+    }
+  }
+
+  /**
    * Calls a method, like {@code ClusterGrpc.getStatusMethod()}.
    *
    * @throws AdminException if the node cannot be reached or rejects the request; a command that

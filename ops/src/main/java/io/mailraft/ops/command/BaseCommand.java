@@ -19,7 +19,9 @@ import picocli.CommandLine.Spec;
 public abstract class BaseCommand {
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  /** Adds the options for help and version to a command and to all commands below it. */
+  /**
+   * Adds the option for help to a command and all below it, and that for the version to the root.
+   */
   public static void prepare(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     // The standard mixin of picocli cannot be added to a method after its parameters.
@@ -28,8 +30,7 @@ public abstract class BaseCommand {
             .usageHelp(true)
             .description("Show this help message and exit.")
             .build());
-    // "config get" has its own option --version.
-    if (spec.findOption("--version") == null) {
+    if (command.getParent() == null) {
       spec.addOption(
           OptionSpec.builder("-V", "--version")
               .versionHelp(true)
@@ -76,6 +77,15 @@ public abstract class BaseCommand {
     } catch (IllegalArgumentException e) {
       throw invalid(option + ": " + e.getMessage(), e);
     }
+  }
+
+  /** As {@link #duration(String, String)}, for an option whose values are 1s to {@code max}. */
+  public final Duration duration(String option, String text, Duration max) {
+    Duration duration = duration(option, text);
+    if (duration.toSeconds() < 1 || duration.compareTo(max) > 0) {
+      throw invalid(option + " must be 1s to " + Durations.format(max) + ": " + text);
+    }
+    return duration;
   }
 
   /**

@@ -6,6 +6,7 @@ import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.node.AdminEndpoint;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.value.Durations;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,10 +81,11 @@ final class ServerOptions {
 
   @Option(
       names = "--timeout",
-      paramLabel = "SECONDS",
-      defaultValue = "10",
-      description = "Timeout in seconds (default: ${DEFAULT-VALUE}).")
-  private int timeoutSeconds = 10;
+      paramLabel = "DURATION",
+      defaultValue = "10s",
+      converter = TimeoutConverter.class,
+      description = "Longest wait for an answer of the node, 1s to 1h (default: ${DEFAULT-VALUE}).")
+  private Duration timeout = Duration.ofSeconds(10);
 
   private final CommandLine command;
   private @Nullable AdminClient client;
@@ -183,7 +185,18 @@ final class ServerOptions {
   }
 
   Duration timeout() {
-    return Duration.ofSeconds(Math.clamp(timeoutSeconds, 1, 3600));
+    return timeout;
+  }
+
+  static final class TimeoutConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      try {
+        return Duration.ofSeconds(Math.clamp(Durations.parse(text).toSeconds(), 1, 3600));
+      } catch (IllegalArgumentException e) {
+        throw new TypeConversionException(String.valueOf(e.getMessage()));
+      }
+    }
   }
 
   static final class ServerConverter implements ITypeConverter<Server> {

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
     name = "probe",
     description = {
       "Performs a delivery up to the reply to RCPT: MX lookup, connection, TLS, MAIL and RCPT."
-          + " Nothing is sent. Like a delivery, the probe waits for permits of throttles.",
+          + " Nothing is sent. Like a delivery, the probe obeys the throttles.",
       "Exit status: 0 if the host accepts the recipient; 1 if not, 2 if the command line is wrong, 3"
           + " if the node cannot be reached."
     })
@@ -39,7 +39,7 @@ public final class ProbeCommand extends AdminCommand implements Callable<Integer
 
   @Option(
       names = "--zone",
-      paramLabel = "NAME",
+      paramLabel = "ZONE",
       defaultValue = "",
       description = "Sending zone (default: selected by the routing rules).")
   private String zone = "";

@@ -45,11 +45,11 @@ public final class RouteCommand extends AdminCommand implements Callable<Integer
   private List<String> headers = List.of();
 
   @Option(
-      names = "--origin",
-      paramLabel = "ADDRESS",
+      names = "--client",
+      paramLabel = "IP",
       defaultValue = "",
       description = "Address of the client (default: unknown).")
-  private String origin = "";
+  private String client = "";
 
   @Option(
       names = "--listener",
@@ -61,13 +61,13 @@ public final class RouteCommand extends AdminCommand implements Callable<Integer
   private String listener = "";
 
   @Option(
-      names = "--user",
-      paramLabel = "ACCOUNT",
+      names = "--account",
+      paramLabel = "NAME",
       defaultValue = "",
       description =
           "Account of the client, with its own zone, its probation and its right to use X-Sending-Zone"
               + " (default: none).")
-  private String user = "";
+  private String account = "";
 
   @Override
   public Integer call() throws AdminException {
@@ -76,16 +76,16 @@ public final class RouteCommand extends AdminCommand implements Callable<Integer
             .setSender(from)
             .addAllRecipients(to)
             .addAllHeaders(headers)
-            .setOrigin(origin)
+            .setOrigin(client)
             .setListener(listener)
-            .setUser(user)
+            .setUser(account)
             .build();
     RouteResponse response = rpc(DiagnosticsGrpc.getRouteMethod(), request);
-    output(response, out -> print(response, user, out));
+    output(response, out -> print(response, account, out));
     return 0;
   }
 
-  private static void print(RouteResponse response, String user, PrintWriter out) {
+  private static void print(RouteResponse response, String account, PrintWriter out) {
     ConsoleText.Table routes = new ConsoleText.Table("RECIPIENT", "ZONE", "RULE", "MATCH");
     ConsoleText.Table refused =
         new ConsoleText.Table("RECIPIENT", "SKIPPED ZONE", "RULE", "REASON");
@@ -109,7 +109,7 @@ public final class RouteCommand extends AdminCommand implements Callable<Integer
                 + response.getListener()
                 + (response.getTrusted() ? " uses" : " ignores")
                 + " X-Sending-Zone"
-                + (user.isEmpty() ? "" : " of account " + user)
+                + (account.isEmpty() ? "" : " of account " + account)
                 + (response.getTrusted() ? "" : ", see trustRouting")));
   }
 }

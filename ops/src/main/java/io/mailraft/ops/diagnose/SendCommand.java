@@ -70,19 +70,17 @@ public final class SendCommand extends AdminCommand implements Callable<Integer>
 
   @Option(
       names = "--wait",
-      paramLabel = "SECONDS",
-      defaultValue = "60",
+      paramLabel = "DURATION",
+      defaultValue = "1m",
       description = "Time to wait for the result (default: ${DEFAULT-VALUE}).")
-  private int waitSeconds = 60;
+  private String wait = "1m";
 
   private long startMillis;
   private String result = "";
 
   @Override
   public Integer call() throws AdminException {
-    if (waitSeconds < 1 || waitSeconds > 86_400) {
-      throw invalid("--wait: must be 1 to 86400 seconds");
-    }
+    Duration waitMax = duration("--wait", wait, Duration.ofDays(1));
     SendTestMessageRequest request =
         SendTestMessageRequest.newBuilder()
             .setTo(to)
@@ -101,7 +99,7 @@ public final class SendCommand extends AdminCommand implements Callable<Integer>
             .streamWhile(
                 WebhooksGrpc.getReadEventsMethod(),
                 ReadEventsRequest.newBuilder().setMessage(id).setFollow(true).build(),
-                Duration.ofSeconds(waitSeconds),
+                waitMax,
                 event -> {
                   print(event, out);
                   result = event.getSeq() > 0 ? event.getType() : result;
@@ -131,7 +129,7 @@ public final class SendCommand extends AdminCommand implements Callable<Integer>
   /** Prints what the message waits for. */
   private void explain(String id) throws AdminException {
     PrintWriter err = err();
-    err.println("no result within " + waitSeconds + " s; the delivery continues:");
+    err.println("no result within " + wait + "; the delivery continues:");
     for (WaitingDelivery delivery :
         rpc(QueueAdminGrpc.getWhyMethod(), WhyRequest.newBuilder().setId(id).build())
             .getDeliveriesList()) {

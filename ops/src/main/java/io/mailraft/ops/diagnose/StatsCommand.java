@@ -12,6 +12,7 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.PastTime;
 import java.io.PrintWriter;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -29,14 +30,18 @@ import picocli.CommandLine.Option;
       "Exit status: 0, 2 if the input is invalid, 3 if the node cannot be reached."
     })
 public final class StatsCommand extends AdminCommand implements Callable<Integer> {
+  private static final String SENDER_DOMAIN = "sender-domain";
+  private static final List<String> PROPERTIES =
+      List.of("account", SENDER_DOMAIN, "tag", "zone", "source", "receiver");
+
   @Option(
       names = "--by",
       paramLabel = "PROPERTY",
-      description = "One row for each account, domain, tag, zone, source or receiver.")
+      description = "One row for each account, sender-domain, tag, zone, source or receiver.")
   private String by = "";
 
   @Option(
-      names = "--from",
+      names = "--since",
       paramLabel = "TIME",
       converter = PastTime.class,
       description =
@@ -95,9 +100,12 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
     if (csv && json()) {
       throw invalid("--csv and --output json exclude each other");
     }
+    if (!by.isEmpty() && !PROPERTIES.contains(by)) {
+      throw invalid("--by: '" + by + "' is not one of " + String.join(", ", PROPERTIES));
+    }
     GetStatisticsRequest request =
         GetStatisticsRequest.newBuilder()
-            .setBy(by)
+            .setBy(by.equals(SENDER_DOMAIN) ? "domain" : by)
             .setFromMillis(since.map(time -> Math.max(1, time.toEpochMilli())).orElse(0L))
             .setToMillis(until.map(time -> Math.max(1, time.toEpochMilli())).orElse(0L))
             .setStep(step)

@@ -68,10 +68,10 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
 
   @Option(
       names = "--interval",
-      paramLabel = "SECONDS",
-      defaultValue = "2",
-      description = "Time between two updates, 1 to 25 s (default: ${DEFAULT-VALUE}).")
-  private int intervalSeconds = 2;
+      paramLabel = "DURATION",
+      defaultValue = "2s",
+      description = "Time between two updates, 1s to 25s (default: ${DEFAULT-VALUE}).")
+  private String interval = "2s";
 
   /** State of the cluster at one moment. */
   private record View(
@@ -84,9 +84,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
 
   @Override
   public Integer call() throws AdminException, IOException {
-    if (intervalSeconds < 1 || intervalSeconds > 25) {
-      throw invalid("--interval: must be 1 to 25 seconds");
-    }
+    Duration pause = duration("--interval", interval, Duration.ofSeconds(25));
     PrintWriter out = out();
     boolean terminal = Terminal.console().isPresent();
     boolean live = terminal && !once && !json();
@@ -97,16 +95,17 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
     if (json()) {
       out.println(json(view));
     } else if (live) {
-      follow(view, out);
+      follow(view, pause, out);
     } else {
       lines(view, Integer.MAX_VALUE).forEach(out::println);
     }
     return 0;
   }
 
-  private void follow(View first, PrintWriter out) throws IOException, AdminException {
+  private void follow(View first, Duration pause, PrintWriter out)
+      throws IOException, AdminException {
     List<String> lines = lines(first, PROBLEMS_MAX);
-    try (TerminalScreen screen = new TerminalScreen(out, intervalSeconds)) {
+    try (TerminalScreen screen = new TerminalScreen(out, Math.toIntExact(pause.toSeconds()))) {
       while (true) {
         screen.draw(lines);
         if (screen.isEnded()) {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "confirm",
     description = {
-      "Keeps the version of the cluster document that was applied with \"config apply --confirm\".",
+      "Keeps the version of the cluster document that was applied with \"config apply --confirm-within\".",
       "Exit status: 0; 1 if no version waits for its confirmation; 3 if the node cannot be reached."
     })
 final class ConfigConfirmCommand extends AdminCommand implements Callable<Integer> {

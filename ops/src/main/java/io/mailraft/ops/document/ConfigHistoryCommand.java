@@ -27,7 +27,7 @@ final class ConfigHistoryCommand extends AdminCommand implements Callable<Intege
         response,
         out -> {
           ConsoleText.Table table =
-              new ConsoleText.Table("VERSION", "SET", "AUTHOR", "BYTES", "COMMENT");
+              new ConsoleText.Table("VERSION", "SET", "AUTHOR", "BYTES", "REASON");
           for (DocumentVersion version : response.getVersionsList()) {
             table.row(
                 Long.toUnsignedString(version.getVersion()),

@@ -42,7 +42,7 @@ final class ConfigImportCommand extends BaseCommand {
   /** Options of both imports. */
   static final class ImportOptions {
     @Option(
-        names = {"-o", "--output-dir"},
+        names = "--output-dir",
         paramLabel = "DIR",
         description = "Writes the two files to this directory instead of printing them.")
     Optional<Path> output = Optional.empty();

@@ -25,8 +25,8 @@ final class DocumentChangeOptions {
   private boolean dryRun;
 
   @Option(
-      names = "--confirm",
-      paramLabel = "TIME",
+      names = "--confirm-within",
+      paramLabel = "DURATION",
       description = {
         "Return to the previous version after this time, like 10m, unless \"mailraft config"
             + " confirm\" follows."
@@ -50,8 +50,11 @@ final class DocumentChangeOptions {
       })
   private List<String> reroutes = List.of();
 
-  @Option(names = "--comment", paramLabel = "TEXT", description = "Reason, stored in the history.")
-  private Optional<String> comment = Optional.empty();
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description = "Reason for the history and the audit log.")
+  private Optional<String> reason = Optional.empty();
 
   @Option(
       names = "--author",
@@ -67,9 +70,9 @@ final class DocumentChangeOptions {
    * @param request the document; options are added here
    * @return the exit status
    */
-  int apply(AdminCommand command, ApplyDocumentRequest.Builder request, String defaultComment)
+  int apply(AdminCommand command, ApplyDocumentRequest.Builder request, String defaultReason)
       throws AdminException {
-    ApplyDocumentResponse response = send(command, request.setDryRun(dryRun), defaultComment);
+    ApplyDocumentResponse response = send(command, request.setDryRun(dryRun), defaultReason);
     command.output(
         response,
         out -> {
@@ -92,7 +95,7 @@ final class DocumentChangeOptions {
   }
 
   private ApplyDocumentResponse send(
-      AdminCommand command, ApplyDocumentRequest.Builder request, String defaultComment)
+      AdminCommand command, ApplyDocumentRequest.Builder request, String defaultReason)
       throws AdminException {
     return command.rpc(
         DocumentsGrpc.getApplyDocumentMethod(),
@@ -100,7 +103,7 @@ final class DocumentChangeOptions {
             .setForce(force)
             .setConfirm(confirm)
             .putAllReroutes(reroutes(command))
-            .setComment(comment.orElse(defaultComment))
+            .setComment(reason.orElse(defaultReason))
             .setAuthor(author.orElseGet(CurrentUser::name))
             .build());
   }

@@ -60,13 +60,13 @@ public final class EventsCommand extends AdminCommand implements Callable<Intege
   private String message = "";
 
   @Option(
-      names = "--from",
+      names = "--since",
       paramLabel = "TIME",
       converter = PastTime.class,
       description =
           "Time of the first event: 2030-01-31, 2030-01-31T10:00:00Z, or 2h for 2 hours ago (default: 1h, or now"
               + " with --follow).")
-  private Optional<Instant> from = Optional.empty();
+  private Optional<Instant> since = Optional.empty();
 
   @Option(
       names = {"-f", "--follow"},
@@ -94,7 +94,7 @@ public final class EventsCommand extends AdminCommand implements Callable<Intege
     boolean endless = follow || target.isPresent();
     // Wall clock, because events have times of the calendar.
     Instant recent = Instant.now().minus(DEFAULT_AGE);
-    Optional<Instant> start = from.or(() -> Optional.of(recent).filter(time -> !endless));
+    Optional<Instant> start = since.or(() -> Optional.of(recent).filter(time -> !endless));
     ReadEventsRequest request =
         ReadEventsRequest.newBuilder()
             .addAllTypes(types)

@@ -40,7 +40,7 @@ public final class LogCommand extends AdminCommand {
       @Parameters(paramLabel = "TEXT", description = "Complete address, Message-ID, or message id.")
           String text,
       @Option(
-              names = "--from",
+              names = "--since",
               paramLabel = "TIME",
               converter = PastTime.class,
               description =

@@ -4,12 +4,8 @@ import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ChangeMessageResponse;
 import io.mailraft.api.admin.ChangedDelivery;
 import io.mailraft.api.admin.CreateOperationRequest;
-import io.mailraft.api.admin.ListOperationsRequest;
-import io.mailraft.api.admin.ListOperationsResponse;
 import io.mailraft.api.admin.QueueAdminGrpc;
-import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.Selection;
-import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
@@ -99,7 +95,7 @@ public final class MessageCommand extends AdminCommand {
               description = "Notifies the sender that the mail is not delivered.")
           boolean notify,
       @Option(
-              names = "--delivered",
+              names = "--list-delivered",
               description = "Lists all recipients that have already received the message.")
           boolean delivered)
       throws AdminException, InterruptedException {
@@ -255,69 +251,5 @@ public final class MessageCommand extends AdminCommand {
     if (!response.getNotice().isEmpty()) {
       out.println(ConsoleText.printable(response.getNotice()));
     }
-  }
-
-  @Command(
-      name = "operations",
-      description = {
-        "Lists the operations with filters of the last seven days, newest first.",
-        "Exit status: 0; 1 if there are none, 3 if the node cannot be reached."
-      })
-  int operations() throws AdminException {
-    ListOperationsResponse response =
-        rpc(QueueAdminGrpc.getListOperationsMethod(), ListOperationsRequest.getDefaultInstance());
-    output(
-        response,
-        out -> {
-          if (response.getOperationsCount() == 0) {
-            out.println("No operations.");
-          } else {
-            ConsoleText.Table table =
-                new ConsoleText.Table(
-                    "ID",
-                    "CREATED",
-                    "OPERATION",
-                    "STATE",
-                    "MATCHING",
-                    "CHANGED",
-                    "AUTHOR",
-                    "REASON");
-            for (QueueOperation operation : response.getOperationsList()) {
-              table.row(
-                  operation.getId(),
-                  ConsoleText.time(operation.getCreatedMillis()),
-                  operation.getRequest().getOperation(),
-                  operation.getState(),
-                  operation.getMatching(),
-                  operation.getChanged(),
-                  operation.getRequest().getAuthor(),
-                  operation.getRequest().getReason());
-            }
-            table.print(out);
-          }
-        });
-    return response.getOperationsCount() > 0 ? 0 : ExitStatus.FAILED;
-  }
-
-  @Command(
-      name = "stop",
-      description = {
-        "Stops an operation that \"message operations\" lists. Deliveries that it has changed stay changed.",
-        "Changes that already wait for an attempt in progress still apply after the attempt.",
-        "Exit status: 0; 1 if the operation is unknown or has ended, 3 if the node cannot be reached."
-      })
-  int stop(@Parameters(paramLabel = "OPERATION", description = "Id of the operation.") String id)
-      throws AdminException {
-    QueueOperation operation =
-        rpc(
-            QueueAdminGrpc.getStopOperationMethod(),
-            StopOperationRequest.newBuilder().setId(id).build());
-    output(
-        operation,
-        out ->
-            out.println(
-                "Operation %s stopped; %,d deliveries were changed"
-                    .formatted(ConsoleText.printable(operation.getId()), operation.getChanged())));
-    return 0;
   }
 }

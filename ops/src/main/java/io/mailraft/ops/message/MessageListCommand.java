@@ -8,7 +8,6 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.api.csv.DeliveriesCsv;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
-import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
 import java.io.PrintWriter;
 import java.util.Optional;
@@ -23,8 +22,7 @@ import picocli.CommandLine.Option;
     description = {
       "Lists waiting deliveries, the oldest message first. With --state delivered, bounced, expired,"
           + " cancelled, suppressed or all, lists ended ones, as long as their timelines are kept.",
-      "Exit status: 0; 1 if none matches, 2 if the command line is wrong, 3 if the node cannot be"
-          + " reached."
+      "Exit status: 0, also if none matches; 2 if the command line is wrong; 3 if the node cannot be reached."
     })
 final class MessageListCommand extends AdminCommand implements Callable<Integer> {
   private static final int PAGE_MAX = 1_000;
@@ -80,7 +78,7 @@ final class MessageListCommand extends AdminCommand implements Callable<Integer>
       }
       page = page(page.getNext(), limit - printed);
     }
-    return printed > 0 ? 0 : ExitStatus.FAILED;
+    return 0;
   }
 
   private int list(int limit) throws AdminException {
@@ -110,7 +108,7 @@ final class MessageListCommand extends AdminCommand implements Callable<Integer>
             print(all.build(), out);
           }
         });
-    return all.getDeliveriesCount() > 0 ? 0 : ExitStatus.FAILED;
+    return 0;
   }
 
   private static void print(ListDeliveriesResponse list, PrintWriter out) {

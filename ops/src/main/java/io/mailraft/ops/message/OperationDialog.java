@@ -117,7 +117,7 @@ final class OperationDialog {
       command
           .err()
           .println(
-              "operation %s continues in the background; see \"mailraft message operations\""
+              "operation %s continues in the background; see \"mailraft operation list\""
                   .formatted(running.getId()));
       throw e;
     }
@@ -189,7 +189,7 @@ final class OperationDialog {
       list.setCursor(page.getNext());
     } while (!list.getCursor().isEmpty() && (all || shown < RECEIVERS_SHOWN));
     if (shown < count) {
-      out.println("  and others; --delivered lists all");
+      out.println("  and others; --list-delivered lists all");
     }
   }
 

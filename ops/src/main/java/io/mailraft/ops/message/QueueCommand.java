@@ -29,8 +29,7 @@ import picocli.CommandLine.Option;
       "Shows how many deliveries wait, for how long, and why: one row for each recipient domain,"
           + " zone, receiver, source or account. The columns are ages in minutes, as in qshape.",
       "With --tag as the only filter, it also estimates when the last queued delivery is attempted.",
-      "Exit status: 0; 1 if nothing waits, 2 if the command line is wrong, 3 if the node cannot be"
-          + " reached."
+      "Exit status: 0, also if nothing waits; 1 if the node has no rows yet, because it is still counting; 2 if the command line is wrong; 3 if the node cannot be reached."
     })
 public final class QueueCommand extends AdminCommand implements Callable<Integer> {
   private static final List<String> AGES =
@@ -101,7 +100,8 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
             out.println(emptyText(view));
           }
         });
-    return view.getRowsCount() > 0 ? 0 : ExitStatus.FAILED;
+    boolean isEmpty = !counting && total(view.getTotal()) == 0;
+    return view.getRowsCount() > 0 || isEmpty ? 0 : ExitStatus.FAILED;
   }
 
   private String emptyText(SummarizeQueueResponse view) {

@@ -90,22 +90,17 @@ final class SelectionOptions {
 
   @Option(
       names = "--older-than",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description = "Accepted longer ago than this, like 2h.")
   private String olderThan = "";
 
   @Option(
-      names = "--newer-than",
-      paramLabel = "TIME",
-      description = "Accepted within this time, like 10m.")
-  private String newerThan = "";
-
-  @Option(
-      names = "--from",
+      names = "--since",
       paramLabel = "TIME",
       converter = PastTime.class,
-      description = "Submitted at this time or later, like 2030-01-31 or 2030-01-31T10:00:00Z.")
-  private Optional<Instant> from = Optional.empty();
+      description =
+          "Submitted at this time or later, like 2030-01-31, 2030-01-31T10:00:00Z, or 2h for 2 hours ago.")
+  private Optional<Instant> since = Optional.empty();
 
   @Option(
       names = "--until",
@@ -126,7 +121,7 @@ final class SelectionOptions {
         .addAllSenders(senders)
         .addAllSenderDomains(senderDomains)
         .setMessageId(messageId)
-        .setFrom(from.map(Instant::toString).orElse(""))
+        .setFrom(since.map(Instant::toString).orElse(""))
         .setUntil(until.map(Instant::toString).orElse(""))
         .addAllRecipients(recipients)
         .addAllTags(tags)
@@ -134,7 +129,6 @@ final class SelectionOptions {
         .addAllStates(states)
         .addAllCategories(categories)
         .setOlderThan(olderThan)
-        .setNewerThan(newerThan)
         .build();
   }
 

@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
     name = "suppression",
     description = {
       "Manages the suppression list: addresses and domains to which no mail is sent. Deliveries to"
-          + " them end as bounced. A domain stands for all of its addresses, but not for its"
+          + " them end as suppressed. A domain stands for all of its addresses, but not for its"
           + " subdomains.",
       "Exit status: 0; 1 if an entry is invalid or missing; 2 if the command line or the file is"
           + " invalid; 3 if the node cannot be reached."
@@ -319,9 +319,13 @@ public final class SuppressionCommand extends AdminCommand {
 
     int finish() {
       PrintWriter out = out();
-      out.println(changed + (changed == 1 ? " entry " : " entries ") + verb);
-      if (invalid > 0) {
-        out.println(invalid + (invalid == 1 ? " entry" : " entries") + " skipped as invalid");
+      if (json()) {
+        out.println("{\"%s\": %d, \"invalid\": %d}".formatted(verb, changed, invalid));
+      } else {
+        out.println(changed + (changed == 1 ? " entry " : " entries ") + verb);
+        if (invalid > 0) {
+          out.println(invalid + (invalid == 1 ? " entry" : " entries") + " skipped as invalid");
+        }
       }
       return invalid > 0 || changed == 0 ? ExitStatus.FAILED : 0;
     }
@@ -411,6 +415,7 @@ public final class SuppressionCommand extends AdminCommand {
               description = "Only entries of this account.")
           Optional<String> account)
       throws AdminException, IOException {
+    refuseJson();
     PrintWriter out = out();
     SuppressionCsvWriter csv = new SuppressionCsvWriter(out);
     String next = "";

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 public final class SuspendCommand extends AdminCommand implements Callable<Integer> {
   @Option(
       names = "--for",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       defaultValue = "",
       description = "Time after which the suspension ends by itself, like 30m, 2h or 7d.")
   private String duration = "";

@@ -149,24 +149,24 @@ public final class WebhookCommand extends AdminCommand {
   int replay(
       @Mixin Name name,
       @Option(
-              names = "--from",
+              names = "--since",
               required = true,
               paramLabel = "TIME",
               converter = PastTime.class,
               description =
                   "Time of the first event: 2030-01-31, 2030-01-31T10:00:00Z, or 2h for 2 hours ago.")
-          Instant from)
+          Instant since)
       throws AdminException {
     ReplayWebhookRequest request =
         ReplayWebhookRequest.newBuilder()
             .setName(name.text)
-            .setFromMillis(from.toEpochMilli())
+            .setFromMillis(since.toEpochMilli())
             .build();
     ReplayWebhookResponse response = rpc(WebhooksGrpc.getReplayWebhookMethod(), request);
     output(
         response,
         out -> {
-          out.println("The events from " + from + " on are being sent.");
+          out.println("The events from " + since + " on are being sent.");
           if (response.getDeletedUntilMillis() > 0) {
             out.println(
                 "Some or all events before "

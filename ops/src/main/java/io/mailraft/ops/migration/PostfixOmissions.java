@@ -90,7 +90,7 @@ final class PostfixOmissions {
               "smtp_dns_support_level",
               value -> all(value, "enabled|dnssec"),
               false,
-              "mailraft status shows whether Mailraft can use DNSSEC"),
+              "\"mailraft status\" shows whether Mailraft can use DNSSEC"),
           harmless("smtp_bind_address6", "add this address to the pool of the zone"),
           harmless("proxy_interfaces", "list these addresses in smtp.publicAddresses"),
           harmless(

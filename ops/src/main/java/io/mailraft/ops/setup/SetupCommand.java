@@ -109,7 +109,7 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
 
   @Option(
       names = "--wait",
-      paramLabel = "TIME",
+      paramLabel = "DURATION",
       description =
           "Time to wait for the DNS records, and for a restart by hand (default: 1h on a terminal,"
               + " otherwise 0s).")
@@ -208,9 +208,7 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
   }
 
   private void checkOptions() {
-    if (json()) {
-      throw invalid("setup has no output in JSON; use its exit status");
-    }
+    refuseJson();
     if (listeners.hasFiles() && (acceptsTerms || acmeDirectory.isPresent())) {
       throw invalid("give either --cert and --key, or the options for ACME");
     }

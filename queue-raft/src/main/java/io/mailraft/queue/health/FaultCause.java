@@ -42,7 +42,7 @@ public enum FaultCause {
       "run \"mailraft verify-state\", and then \"mailraft node rejoin\" on the node that differs from the others",
       TransferredWork.LEADERSHIP),
   RECORD_FAILED(
-      "\"mailraft shards --skip-record SHARD\" shows the error and the remedy",
+      "\"mailraft shard skip-record SHARD\" shows the error and the remedy",
       TransferredWork.NOTHING),
   WRONG_CLOCK(
       "synchronize the clock of that machine, for example with timedatectl set-ntp true",

@@ -72,7 +72,7 @@ public final class SharedSettings {
                 " and ",
                 key + " is ",
                 key.equals(SHARDS)
-                    ? "; if this lasts, run \"mailraft shards --increase-to N\" with the largest number, on a node that has fewer"
+                    ? "; if this lasts, run \"mailraft shard increase --to N\" with the largest number, on a node that has fewer"
                     : "; set the same value on all nodes, and restart those that you change"));
   }
 }

@@ -81,7 +81,7 @@ public final class BackupRestorer {
     if (backup.getQueue() && backup.getShards() > replicas.shards().size()) {
       throw refused(
           ("the backup needs %d shards, but this cluster has %d; add them with"
-                  + " \"mailraft shards\", or create the cluster with cluster.shards: %d")
+                  + " \"mailraft shard list\", or create the cluster with cluster.shards: %d")
               .formatted(backup.getShards(), replicas.shards().size(), backup.getShards()));
     }
     Optional<StoredRestore> earlier = restore();

@@ -232,14 +232,14 @@ public final class ShardRecovery {
           plan.getSource().isEmpty()
               ? "no replica of "
                   + group
-                  + " answers; start a node that has one, or run \"mailraft shards --give-up "
+                  + " answers; start a node that has one, or run \"mailraft shard give-up "
                   + group
                   + "\""
               : "node "
                   + plan.getSource()
                   + " has the newest replica of "
                   + group
-                  + "; run \"mailraft shards --recover "
+                  + "; run \"mailraft shard recover "
                   + group
                   + "\"");
     }
@@ -343,7 +343,7 @@ public final class ShardRecovery {
     if (failed.getKind().isEmpty()) {
       throw refusal(
           failure
-              + ". No single record causes this. Restart the named nodes; if the error returns, save the mail with \"mailraft backup --data-dir\", and use --give-up");
+              + ". No single record causes this. Restart the named nodes; if the error returns, save the mail with \"mailraft backup --data-dir\", and run \"mailraft shard give-up\"");
     }
     if (2 * stopped.size() < list.replicas(group).size() && !replicas.availability().isOut(shard)) {
       throw refusal(failure + ". The other replicas may still apply it; try again in ten seconds");

@@ -202,7 +202,7 @@ public final class MemberStore {
                 reason ->
                     replicas.availability().isOut(ShardFactory.number(shard))
                         ? shard
-                            + " has no majority; start its nodes, or run \"mailraft shards --recover "
+                            + " has no majority; start its nodes, or run \"mailraft shard recover "
                             + shard
                             + "\" first"
                         : reason);

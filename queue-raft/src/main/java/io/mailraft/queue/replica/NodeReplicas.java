@@ -425,7 +425,7 @@ public final class NodeReplicas implements AutoCloseable {
     if (known > 0 && configured > known) {
       LOG.warn(
           "cluster.shards has an effect only at the first start, ignored; add shards with \"mailraft"
-              + " shards --increase-to {}\" shards={}",
+              + " shard increase --to {}\" shards={}",
           configured,
           known);
     }
@@ -521,8 +521,8 @@ public final class NodeReplicas implements AutoCloseable {
     int replicas = settings.cluster().replicas();
     if (members.list().placement().replicas() != replicas && replicas != ClusterConfig.REPLICAS) {
       LOG.warn(
-          "cluster.replicas has an effect only at the first start, ignored; use \"mailraft shards"
-              + " --replicas {}\" replicas={}",
+          "cluster.replicas has an effect only at the first start, ignored; use \"mailraft shard"
+              + " set-replicas {}\" replicas={}",
           replicas,
           members.list().placement().replicas());
     }

@@ -70,7 +70,7 @@ class UnequalSettingsTest {
           .singleElement()
           .asString()
           .startsWith("cluster.shards is 1 on ")
-          .contains("mailraft shards --increase-to");
+          .contains("mailraft shard increase --to");
 
       assertThat(queue.members().addShards(2)).isTrue();
 

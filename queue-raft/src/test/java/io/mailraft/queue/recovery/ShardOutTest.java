@@ -149,7 +149,7 @@ final class ShardOutTest {
       cluster.stop("n2");
       assertThat(awaitPlan(cluster, queue).getMissingList()).containsExactly("n2");
       assertThatThrownBy(() -> recovery.recover("shard-0", Optional.empty()))
-          .hasMessageContaining("--recover shard-0");
+          .hasMessageContaining("shard recover shard-0");
       assertThat(recovery.recover("shard-0", Optional.of("n1")).getReplicasList())
           .containsExactly("n1", "n5");
       awaitReplicas(cluster, "n1", "n5");
@@ -173,7 +173,7 @@ final class ShardOutTest {
       cluster.stop("n5");
       assertThat(awaitPlan(cluster, queue).getSource()).isEmpty();
       assertThatThrownBy(() -> recovery.recover("shard-0", Optional.of("n1")))
-          .hasMessageContaining("--give-up shard-0");
+          .hasMessageContaining("shard give-up shard-0");
       recovery.recover("shard-0", Optional.empty());
       awaitReplicas(cluster, "n2", "n3");
       MessageId later = submit(queue, key(0, 2));

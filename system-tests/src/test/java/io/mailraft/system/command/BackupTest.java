@@ -188,13 +188,13 @@ class BackupTest {
       NodeProcess node = lost.node("n1");
       Path document = directory.resolve("document.yaml");
       Files.writeString(document, run(node, 0, "config", "get") + "blocklistPause: 5h\n");
-      run(node, 0, "config", "apply", "-f", document.toString(), "--comment", "pause");
+      run(node, 0, "config", "apply", "-f", document.toString(), "--reason", "pause");
       run(node, 0, "suppression", "add", "ada@example.net", "--reason", "asked");
       run(node, 0, "dkim", "generate", "example.com", "--selector", "s1");
       run(node, 0, "suspend", "--zone", "default", "--reason", "maintenance");
       run(node, 0, "account", "add", "shop", "--generate");
       beginSession(node);
-      run(node, 0, "account", "login"); // This link stays unused.
+      run(node, 0, "console", "login"); // This link stays unused.
       for (int number = 0; number < MESSAGES; number++) {
         submit(node, TestMessage.of(1, number, number == 0 ? 2_000_000 : 1000, 4));
       }
@@ -262,7 +262,7 @@ class BackupTest {
   }
 
   private void beginSession(NodeProcess node) throws Exception {
-    Matcher token = LINK_TOKEN.matcher(run(node, 0, "account", "login"));
+    Matcher token = LINK_TOKEN.matcher(run(node, 0, "console", "login"));
     assertThat(token.find()).isTrue();
     try (HttpCalls http = new HttpCalls(node)) {
       byte[] body = ("{\"token\": \"" + token.group(1) + "\"}").getBytes(ISO_8859_1);

@@ -95,18 +95,18 @@ class ClusterChangeTest {
         run.cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
     try (LoadClient load = run.load(MESSAGES, 43)) {
       run.awaitProgress(50);
-      assertThat(CommandResult.of(other, "shards", "--increase-to", "3", "--wait", "0s").text())
+      assertThat(CommandResult.of(other, "shard", "increase", "--to", "3", "--wait", "0s").text())
           .contains("shard-0");
       run.deliveryLedger.pathFault(leader.id());
       leader.kill();
-      assertThat(CommandResult.of(other, "shards", "--increase-to", "3").status()).isZero();
+      assertThat(CommandResult.of(other, "shard", "increase", "--to", "3").status()).isZero();
       run.cluster.startAll(ClusterRun.TIMEOUT);
-      CommandResult all = CommandResult.of(leader, "shards", "--increase-to", "3");
+      CommandResult all = CommandResult.of(leader, "shard", "increase", "--to", "3");
       assertThat(all.status()).as(all.text()).isZero();
       assertThat(all.text()).contains("shard-2");
-      assertThat(CommandResult.of(leader, "shards", "--increase-to", "2").text())
+      assertThat(CommandResult.of(leader, "shard", "increase", "--to", "2").text())
           .contains("cannot be reduced");
-      CommandResult replicas = CommandResult.of(leader, "shards", "--replicas", "3");
+      CommandResult replicas = CommandResult.of(leader, "shard", "set-replicas", "3");
       assertThat(replicas.status()).as(replicas.text()).isZero();
       assertThat(replicas.text()).contains("n1,n2,n3");
       assertThat(load.await(ClusterRun.TIMEOUT)).as("failed messages").isZero();

@@ -200,7 +200,7 @@ class ConfigCommandTest {
             .putReroutes("old", "bulk")
             .build();
     String file = file("zones: { b\u00fcro: {} }\n");
-    assertThat(run("apply", "-f", file, "--comment", "why", "--author", "ann")).isZero();
+    assertThat(run("apply", "-f", file, "--reason", "why", "--author", "ann")).isZero();
     assertThat(applied)
         .containsExactly(
             ApplyDocumentRequest.newBuilder()
@@ -343,7 +343,7 @@ class ConfigCommandTest {
     assertThat(out.toString())
         .isEqualTo(
             """
-            VERSION  SET                   AUTHOR    BYTES  COMMENT
+            VERSION  SET                   AUTHOR    BYTES  REASON
                   9  2026-01-01T00:00:00Z  ann@host   1234  new? pool
                   8  1970-01-01T00:00:00Z  n1            0  -
             """);

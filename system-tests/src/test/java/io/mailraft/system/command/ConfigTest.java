@@ -309,8 +309,7 @@ class ConfigTest {
     int first = version(get(one));
     String text = "# Comment in the first line.\n" + VERSION.matcher(get(one)).replaceFirst("");
     for (String domain : List.of("a.example", "b.example", "c.example")) {
-      CommandResult result =
-          apply(one, withZone(text, "news", domain), "--comment", "to " + domain);
+      CommandResult result = apply(one, withZone(text, "news", domain), "--reason", "to " + domain);
       assertThat(result.code()).as(result.err()).isZero();
     }
     assertThat(command(one, "config", "history").out())

@@ -90,7 +90,7 @@ class MessageCommandsTest {
         .containsPattern("shown\\.example +7 .* mailbox_full: 452 4\\.2\\.2 Over quota");
     assertThat(command("queue", "--by", "receiver", "--domain", "shown.example").text())
         .containsPattern("127\\.0\\.0\\.1 +7 +7 +0 ");
-    assertThat(command("queue", "--domain", "unknown.example").status()).isEqualTo(1);
+    assertThat(command("queue", "--domain", "unknown.example").status()).isZero();
     assertThat(command("queue", "--state", "sent").status()).isEqualTo(2);
   }
 
@@ -109,7 +109,7 @@ class MessageCommandsTest {
     assertThat(command("message", "cancel", "--domain", "asked.example", "--yes").text())
         .contains("Missing required option: '--reason=TEXT'");
     assertThat(operation("cancel", "--domain", "asked.example")).contains("4 deliveries changed");
-    assertThat(command("message", "operations").text()).containsPattern("cancel +done +4 +4 +ann");
+    assertThat(command("operation", "list").text()).containsPattern("cancel +done +4 +4 +ann");
   }
 
   @Test

@@ -141,7 +141,7 @@ class NodeJoinTest {
   private String command(String node, StringWriter notes, String... args) {
     StringWriter out = new StringWriter();
     List<String> all = new ArrayList<>(List.of(args));
-    all.addAll(List.of("-d", directory.resolve(node).toString(), "--timeout", "60"));
+    all.addAll(List.of("-d", directory.resolve(node).toString(), "--timeout", "60s"));
     Main.run(
         new PrintWriter(out, true),
         new PrintWriter(notes, true),

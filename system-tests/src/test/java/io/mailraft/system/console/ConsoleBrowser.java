@@ -113,7 +113,7 @@ final class ConsoleBrowser implements AutoCloseable {
   static String loginLink(NodeProcess node) {
     StringWriter text = new StringWriter();
     PrintWriter out = new PrintWriter(text, true);
-    List<String> command = new ArrayList<>(List.of("account", "login"));
+    List<String> command = new ArrayList<>(List.of("console", "login"));
     command.addAll(node.serverOptions());
     assertThat(Main.run(out, out, Ansi.OFF, command.toArray(String[]::new)))
         .as(text.toString())

@@ -246,11 +246,11 @@ class ConsoleTest {
                 "--csv",
                 "--state=all",
                 "--domain=export.example",
-                "--from=" + from))
+                "--since=" + from))
         .hasLineCount(61)
         .startsWith("id,seq,accepted,");
     assertThat(
-            CommandResult.expect(1, node, "message", "list", "--state=all", "--until=2001-01-31"))
+            CommandResult.expect(0, node, "message", "list", "--state=all", "--until=2001-01-31"))
         .contains("No deliveries match");
   }
 

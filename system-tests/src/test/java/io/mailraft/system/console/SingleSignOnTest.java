@@ -138,13 +138,13 @@ class SingleSignOnTest {
     console.show("accounts");
     assertThat(main).containsText("need the role admin");
     String session =
-        CommandResult.expect(0, node, "account", "sessions")
+        CommandResult.expect(0, node, "console", "sessions")
             .lines()
             .filter(line -> line.contains("single sign-on"))
             .findFirst()
             .orElseThrow();
     CommandResult.expect(
-        0, node, "account", "logout", "--session", session.substring(0, session.indexOf(' ')));
+        0, node, "console", "logout", "--session", session.substring(0, session.indexOf(' ')));
     page.reload();
     assertThat(main).containsText("Continue with single sign-on");
     assertThat(CommandResult.expect(0, node, "audit", "--account", "ann@example.com: sso"))
@@ -156,7 +156,7 @@ class SingleSignOnTest {
     Await.until(
         ClusterRun.TIMEOUT,
         "the session has no role",
-        () -> !CommandResult.expect(0, node, "account", "sessions").contains("ann"));
+        () -> !CommandResult.expect(0, node, "console", "sessions").contains("ann"));
 
     provider.destroyForcibly().waitFor();
     run.apply(document.replace("localhost", "127.0.0.1"));

@@ -199,7 +199,7 @@ class HarmfulSendersTest {
 
     assertThat(mailraft("resume", "--account", "watched", "--reason", "paid"))
         .contains("Still in force: account watched: mail goes to zone penalty");
-    String[] route = {"route", "--user", "watched", "--to", "ada@example.net"};
+    String[] route = {"route", "--account", "watched", "--to", "ada@example.net"};
     assertThat(mailraft(route)).containsPattern("penalty +automatic action +bounces");
 
     mailraft("suspend", "--account", "watched", "--reason", "unpaid");

@@ -119,7 +119,7 @@ class CutOffNodeTest {
               "dkim remove example.com none",
               "secret remove none",
               "webhook retry none",
-              "shards --increase-to 1",
+              "shard increase --to 1",
               "message hold " + UNKNOWN_ID + " --reason test",
               "backup " + file("refused"))) {
         String[] words = command.split(" ");

@@ -52,7 +52,7 @@ class LostShardTest {
       }
       Await.until(
           ClusterRun.TIMEOUT, "n1 has the deferred mail", () -> deferred(cluster.node("n1")) == 4);
-      assertThat(CommandResult.expect(1, node, "shards", "--recover", "shard-0"))
+      assertThat(CommandResult.expect(1, node, "shard", "recover", "shard-0"))
           .contains("needs no recovery");
       defersMail.set(false);
 
@@ -62,7 +62,7 @@ class LostShardTest {
       Await.until(
           ClusterRun.TIMEOUT,
           "shard-0 has no leader",
-          () -> CommandResult.of(node, "shards").text().contains("shard-0  unknown"));
+          () -> CommandResult.of(node, "shard", "list").text().contains("shard-0  unknown"));
       run.accepted(node, TestMessage.of(31, 4, 1000, 1));
       Await.until(ClusterRun.TIMEOUT, "new mail arrives", () -> run.messages() > 0);
       System.err.println("mail flows after " + Duration.ofNanos(System.nanoTime() - killed));
@@ -80,17 +80,16 @@ class LostShardTest {
       System.err.println(CommandResult.expect(1, node, "status"));
 
       assertThat(CommandResult.expect(1, node, "node", "remove", "n2", "--force"))
-          .contains("mailraft shards --recover shard-0");
+          .contains("mailraft shard recover shard-0");
       assertThat(
               CommandResult.expect(
-                  1, node, "shards", "--give-up", "shard-0", "--reason", "lost", "--yes"))
+                  1, node, "shard", "give-up", "shard-0", "--reason", "lost", "--yes"))
           .contains("a replica is left");
-      assertThat(
-              CommandResult.expect(2, node, "shards", "--recover", "shard-0", "--reason", "lost"))
+      assertThat(CommandResult.expect(2, node, "shard", "recover", "shard-0", "--reason", "lost"))
           .contains("Missing replicas: n2, n3", "replica of n1", "add --yes");
       System.err.println(
           CommandResult.expect(
-              0, node, "shards", "--recover", "shard-0", "--reason", "disks lost", "--yes"));
+              0, node, "shard", "recover", "shard-0", "--reason", "disks lost", "--yes"));
       assertThat(CommandResult.expect(0, node, "audit"))
           .contains("recover shard", "shard-0 from n1", "disks lost");
       for (String name : List.of("n2", "n3")) {

@@ -38,8 +38,8 @@ class FailedRecordTest {
     Await.until(
         TIMEOUT,
         "a record can be skipped",
-        () -> CommandResult.of(node, "shards", "--skip-record", "shard-0").status() == 2);
-    return expect(2, node, "shards", "--skip-record", "shard-0");
+        () -> CommandResult.of(node, "shard", "skip-record", "shard-0").status() == 2);
+    return expect(2, node, "shard", "skip-record", "shard-0");
   }
 
   private static void skip(NodeProcess node) {
@@ -47,8 +47,8 @@ class FailedRecordTest {
             expect(
                 0,
                 node,
-                "shards",
-                "--skip-record",
+                "shard",
+                "skip-record",
                 "shard-0",
                 "--reason",
                 "no corrected version",
@@ -105,10 +105,10 @@ class FailedRecordTest {
           TIMEOUT,
           "the shard is out",
           () ->
-              CommandResult.of(node, "shards", "--recover", "shard-0")
+              CommandResult.of(node, "shard", "recover", "shard-0")
                   .text()
-                  .contains("run: mailraft shards --skip-record"));
-      expect(0, node, "shards", "--give-up", "shard-0", "--reason", "test", "--yes");
+                  .contains("run: mailraft shard skip-record"));
+      expect(0, node, "shard", "give-up", "shard-0", "--reason", "test", "--yes");
       run.cluster.startAll(TIMEOUT);
       run.accepted(node, to("other@example.net", 1));
       run.settle();
@@ -120,7 +120,7 @@ class FailedRecordTest {
   void i8_the_nodes_continue_and_all_replicas_skip_the_same_record() throws Exception {
     try (ClusterRun run = start()) {
       NodeProcess node = run.leader();
-      assertThat(expect(1, node, "shards", "--skip-record", "shard-0")).contains("no record stops");
+      assertThat(expect(1, node, "shard", "skip-record", "shard-0")).contains("no record stops");
       try (LoadClient load = run.load(200, 1);
           SmtpClientSession session = run.session(node)) {
         run.awaitProgress(20);
@@ -131,7 +131,7 @@ class FailedRecordTest {
             .contains(
                 "Kind: store_message",
                 "LOST if it is skipped: the message from <s0@sender.example>");
-        assertThat(expect(1, node, "status")).contains("record-failed", "--skip-record");
+        assertThat(expect(1, node, "status")).contains("record-failed", "shard skip-record");
         assertThat(Files.readString(node.errorLog()))
             .containsPattern(
                 "shard-0 cannot apply record \\d+ of entry \\d+ \\(message [0-9a-f]{18}\\)");

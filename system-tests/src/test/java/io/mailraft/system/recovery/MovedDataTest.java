@@ -146,7 +146,7 @@ class MovedDataTest {
       node.kill();
 
       assertThat(onStopped(0, node, backup)).contains("2 messages");
-      expectLocal(0, node, "export", file, exported.toString());
+      expectLocal(0, node, "extract", file, exported.toString());
 
       List<Path> files = DurableFiles.list(exported);
       assertThat(files).hasSize(3).endsWith(exported.resolve("held"));

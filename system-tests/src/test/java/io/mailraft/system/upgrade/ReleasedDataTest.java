@@ -225,7 +225,7 @@ class ReleasedDataTest {
     // Relative, because the audit log in the archive has this name.
     Path document = Path.of("target/released-document.yaml");
     Files.writeString(document, run(node, "config", "get").replaceFirst(pattern, replacement));
-    run(node, "config", "apply", "-f", document.toString(), "--comment", "test");
+    run(node, "config", "apply", "-f", document.toString(), "--reason", "test");
   }
 
   /** Submits messages to recipients that the remote host accepts, defers and rejects. */

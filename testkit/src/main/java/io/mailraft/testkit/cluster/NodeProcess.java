@@ -123,7 +123,7 @@ public final class NodeProcess {
         "--token-file",
         tokenFile().toString(),
         "--timeout",
-        "60");
+        "60s");
   }
 
   /** Returns a new client of the admin API. */

@@ -70,13 +70,13 @@ final class ShardReplacement {
       try {
         create(present, superseded, scratch, lost, memory);
       } catch (FailedRecordException e) {
-        LOG.error("cannot recover a shard; see \"mailraft shards --skip-record {}\"", group, e);
+        LOG.error("cannot recover a shard; see \"mailraft shard skip-record {}\"", group, e);
         onFailedRecord.accept(e.record());
         return;
       } catch (IOException | StoreException | ApplyException e) {
         // The node continues, because the other groups can need it for their majority.
         LOG.error(
-            "cannot recover a shard; solve the cause and restart this node, or run \"mailraft shards --give-up {}\"",
+            "cannot recover a shard; solve the cause and restart this node, or run \"mailraft shard give-up {}\"",
             group,
             e);
         return;

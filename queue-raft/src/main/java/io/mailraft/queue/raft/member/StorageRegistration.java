@@ -69,7 +69,7 @@ public final class StorageRegistration {
   private static final int ANSWER_BYTES_MAX = 1 << 20;
 
   private static final String REJOIN_ADVICE =
-      "; start these nodes. If a shard has lost most of its replicas, run \"mailraft shards --recover SHARD\" on another node, then start again here."
+      "; start these nodes. If a shard has lost most of its replicas, run \"mailraft shard recover SHARD\" on another node, then start again here."
           + " If the running nodes are no majority of the cluster, continue with one of them: \"mailraft node recover\"";
 
   private final RaftHostSettings settings;

@@ -133,7 +133,7 @@ function History({ versions, onDone }) {
   return html`
     <${Problem} error=${error} />
     <${Table} label="Versions of the cluster document">
-      <thead><tr><th>Version</th><th>Time</th><th>Author</th><th>Comment</th><th class="number">Bytes</th><${ActionsHeader} /></tr></thead>
+      <thead><tr><th>Version</th><th>Time</th><th>Author</th><th>Reason</th><th class="number">Bytes</th><${ActionsHeader} /></tr></thead>
       <tbody>
         ${versions.map(
           (version, index) => html`

@@ -21,13 +21,13 @@ import picocli.CommandLine.Parameters;
 
 /** Writes the mail of a backup as files. */
 @Command(
-    name = "export",
+    name = "extract",
     description = {
       "Writes the mail of a backup as plain files, so that another relay can send it. Needs no node.",
       "Each message becomes ID.eml, without a DKIM signature of the cluster, and ID.json with its sender and the recipients that still wait. Mail that must not leave yet is in the subdirectories held and scheduled, and mail after its deadline in expired.",
       "Exit status: 0; 1 if the backup is damaged, or the files cannot be written; 2 if the command line is wrong."
     })
-public final class ExportCommand extends BaseCommand implements Callable<Integer> {
+public final class ExtractCommand extends BaseCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "FILE",
@@ -87,7 +87,7 @@ public final class ExportCommand extends BaseCommand implements Callable<Integer
       BackupCommand.warnIfIncomplete(backup.header(), backup.end(), err());
       return 0;
     } catch (IOException e) {
-      err().println("mailraft: cannot export: " + e.getMessage());
+      err().println("mailraft: cannot extract: " + e.getMessage());
       return ExitStatus.FAILED;
     }
   }
