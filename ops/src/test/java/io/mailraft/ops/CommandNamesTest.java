@@ -1,0 +1,233 @@
+package io.mailraft.ops;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.mailraft.config.value.HostPort;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** The names of all commands and options, and the texts that quote them. */
+class CommandNamesTest {
+  private static final Path ROOT =
+      Path.of(System.getProperty("mailraft.root", "..")).toAbsolutePath().normalize();
+  private static final Path NAMES = ROOT.resolve("ops/src/test/resources/commands.txt");
+
+  /** Commands that the script passes to the program of a node, with their classes. */
+  private static final Map<String, String> LOCAL =
+      Map.of(
+          "start", "StartCommand",
+          "config check", "ConfigCheckCommand",
+          "node join", "JoinCommand",
+          "node move", "MoveCommand",
+          "node rejoin", "RejoinCommand",
+          "node recover", "RecoverCommand");
+
+  private static final Pattern TEXT_FILE =
+      Pattern.compile("[^.]+|.*[.](md|java|js|json|proto|ya?ml|txt|tpl|py|sh)");
+
+  /** Words up to the end of a quotation or of a command of the shell. */
+  private static final String WORDS = "((?:'[^'\n]*'|[^\n`\"'#|&;<>()\\\\\\[])*)";
+
+  private static final Pattern QUOTED =
+      Pattern.compile(
+          "(?:^ *|[`\"]|: |&& |[|] |[$] |[$][(]|sudo |-- |[.]/)mailraft (?=[a-z]|--)" + WORDS,
+          Pattern.MULTILINE);
+  private static final Pattern WORD = Pattern.compile("'([^']*)'|\\S+");
+  private static final Pattern JOINED_LITERALS = Pattern.compile("\"\\s*\\+ \"");
+
+  /** A value that the reader or the program fills in, like TIME, $name or %s. */
+  private static final Pattern PLACEHOLDER = Pattern.compile("[A-Z:]+|.*[$%{].*|[.]{3}");
+
+  /** Beginnings of texts that only look like commands: headers of files, log lines, sentences. */
+  private static final Pattern NO_COMMAND =
+      Pattern.compile(
+          "encrypted backup|secrets key|join request|status did not|node (is|restarted)|resume queue|says how");
+
+  /** Comments mention commands in sentences, without quotes. */
+  private static final Pattern COMMENT = Pattern.compile("^ *(#|//|/?[*]).*", Pattern.MULTILINE);
+
+  private static CommandLine commands;
+
+  @BeforeAll
+  static void readDefinitions() throws Exception {
+    commands = Main.definition("");
+    for (Map.Entry<String, String> local : LOCAL.entrySet()) {
+      Constructor<?> constructor =
+          Class.forName("io.mailraft.node." + local.getValue()).getDeclaredConstructors()[0];
+      constructor.setAccessible(true);
+      List<String> path = List.of(local.getKey().split(" "));
+      CommandLine group =
+          path.size() == 1 ? commands : commands.getSubcommands().get(path.getFirst());
+      group.getCommandSpec().removeSubcommand(path.getLast());
+      group.addSubcommand(
+          path.getLast(), constructor.newInstance(new Object[constructor.getParameterCount()]));
+    }
+    commands.registerConverter(HostPort.class, HostPort::parse).setExpandAtFiles(false);
+    commands.getSubcommands().get("help").setUnmatchedArgumentsAllowed(true);
+  }
+
+  /** Returns a line for each command with its arguments and options, and one for common options. */
+  private static Stream<String> names(CommandLine command) {
+    if (!command.getSubcommands().isEmpty()) {
+      return command.getSubcommands().values().stream().flatMap(CommandNamesTest::names);
+    }
+    CommandSpec spec = command.getCommandSpec();
+    List<OptionSpec> common = spec.mixins().getOrDefault("server", CommandSpec.create()).options();
+    String arguments =
+        spec.positionalParameters().stream()
+            .map(each -> " " + each.paramLabel())
+            .collect(Collectors.joining());
+    String line =
+        spec.qualifiedName()
+            + arguments
+            + text(spec.options().stream().filter(option -> !common.contains(option)));
+    return common.isEmpty()
+        ? Stream.of(line)
+        : Stream.of(line + " COMMON", "COMMON:" + text(common.stream()));
+  }
+
+  private static String text(Stream<OptionSpec> options) {
+    return options
+        .filter(option -> !option.usageHelp())
+        .map(option -> " " + String.join("|", option.names()) + value(option))
+        .sorted()
+        .collect(Collectors.joining());
+  }
+
+  private static String value(OptionSpec option) {
+    return option.arity().max() == 0 ? "" : "=" + option.paramLabel();
+  }
+
+  @Test
+  void commands_and_options_keep_their_names() throws IOException {
+    List<String> names = names(commands).distinct().sorted().toList();
+    Path present = Files.write(ROOT.resolve("ops/target/commands.txt"), names);
+    assertThat(names)
+        .as("Scripts of operators use these names. If you only add some: cp %s %s", present, NAMES)
+        .containsExactlyElementsOf(Files.readAllLines(NAMES));
+  }
+
+  /** Returns why a command line does not parse. A text can omit required arguments. */
+  private static Optional<String> problem(String line) {
+    String[] words =
+        WORD.matcher(line)
+            .results()
+            .map(word -> word.group(1) == null ? word.group() : word.group(1))
+            .toArray(String[]::new);
+    CommandLine selected = commands;
+    for (int i = 0; i < words.length && selected.getSubcommands().containsKey(words[i]); i++) {
+      selected = selected.getSubcommands().get(words[i]);
+    }
+    // Otherwise, a missing argument or a placeholder would hide the later errors.
+    commands.getCommandSpec().parser().collectErrors(true);
+    selected.getCommandSpec().parser().collectErrors(true);
+    return commands.parseArgs(words).asCommandLineList().stream()
+        .flatMap(command -> command.getParseResult().errors().stream())
+        .filter(error -> !isExpected(error))
+        .map(error -> line.strip() + ": " + error.getMessage())
+        .findFirst();
+  }
+
+  private static boolean isExpected(Exception error) {
+    return switch (error) {
+      case MissingParameterException _ -> true;
+      case UnmatchedArgumentException e ->
+          e.getUnmatched().stream().allMatch(PLACEHOLDER.asMatchPredicate());
+      case ParameterException e ->
+          e.getValue() != null && PLACEHOLDER.matcher(e.getValue()).matches();
+      default -> false;
+    };
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "shards",
+        "account login",
+        "stats --since TIME --from 1d",
+        "message move --too bulk",
+        "status --timeout 10",
+        "node join --token x"
+      })
+  void a_wrong_command_line_is_noticed(String line) {
+    assertThat(problem(line)).isPresent();
+  }
+
+  @Test
+  void all_quoted_command_lines_parse() throws IOException {
+    // Pages often omit the name of the program.
+    Pattern shortened =
+        Pattern.compile(
+            "`(?=(?:%s) [-a-z][^`\n]*`)%s"
+                .formatted(String.join("|", commands.getSubcommands().keySet()), WORDS));
+    List<String> problems = new ArrayList<>();
+    int checked = 0;
+    for (Path file : textFiles()) {
+      String text = JOINED_LITERALS.matcher(Files.readString(file)).replaceAll("");
+      Stream<MatchResult> quotations =
+          file.toString().endsWith(".md")
+              ? Stream.concat(QUOTED.matcher(text).results(), shortened.matcher(text).results())
+              : QUOTED.matcher(COMMENT.matcher(text).replaceAll("")).results();
+      for (String line : quotations.map(each -> each.group(1)).toList()) {
+        if (!NO_COMMAND.matcher(line).lookingAt()) {
+          checked++;
+          problem(line).ifPresent(error -> problems.add(ROOT.relativize(file) + ": " + error));
+        }
+      }
+    }
+    assertThat(problems).as("Correct the text, or add it to NO_COMMAND").isEmpty();
+    assertThat(checked).isGreaterThan(500);
+  }
+
+  /** Returns the pages, scripts and sources of the repository, without tests. */
+  private static List<Path> textFiles() throws IOException {
+    List<Path> files = new ArrayList<>();
+    Files.walkFileTree(
+        ROOT,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+            boolean isSkipped =
+                ROOT.equals(directory.getParent())
+                    ? !Files.exists(directory.resolve("pom.xml"))
+                        && !directory.endsWith("docs")
+                        && !directory.endsWith("packaging")
+                    : directory.endsWith("target") || directory.endsWith("src/test");
+            return isSkipped ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+            if (attributes.isRegularFile()
+                && TEXT_FILE.matcher(file.getFileName().toString()).matches()) {
+              files.add(file);
+            }
+            return FileVisitResult.CONTINUE;
+          }
+        });
+    return files;
+  }
+}
