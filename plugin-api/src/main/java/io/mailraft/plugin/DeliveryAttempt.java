@@ -7,7 +7,7 @@ import java.util.Map;
 public interface DeliveryAttempt {
 
   /** Returns the id of the message. */
-  String messageId();
+  String id();
 
   /** Returns the account that submitted the message; empty if none. */
   String account();

@@ -3,7 +3,7 @@ package io.mailraft.plugin;
 /**
  * Outcome of an attempt to deliver a message to one recipient.
  *
- * @param messageId id of the message
+ * @param id id of the message
  * @param account account that submitted the message; empty if none
  * @param sender reverse path without brackets; empty for the null sender
  * @param recipient address of the recipient
@@ -13,7 +13,7 @@ package io.mailraft.plugin;
  * @param reply last reply of the remote host, or the reason without one
  */
 public record DeliveryOutcome(
-    String messageId,
+    String id,
     String account,
     String sender,
     String recipient,

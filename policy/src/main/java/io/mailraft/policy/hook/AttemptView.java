@@ -48,7 +48,7 @@ final class AttemptView implements DeliveryAttempt {
   }
 
   @Override
-  public String messageId() {
+  public String id() {
     return before.claim().messageId();
   }
 

@@ -67,7 +67,7 @@ final class HttpPolicy implements AutoCloseable {
   private Decision attempt(DeliveryAttempt attempt) throws IOException {
     return decide(
         request(Event.ATTEMPT)
-            .put("id", attempt.messageId())
+            .put("id", attempt.id())
             .put("account", attempt.account())
             .put("sender", attempt.sender())
             .put("recipient", attempt.recipient())
@@ -79,7 +79,7 @@ final class HttpPolicy implements AutoCloseable {
   private void outcome(DeliveryOutcome outcome) throws IOException {
     ObjectNode request =
         request(Event.OUTCOME)
-            .put("id", outcome.messageId())
+            .put("id", outcome.id())
             .put("account", outcome.account())
             .put("sender", outcome.sender())
             .put("recipient", outcome.recipient())
