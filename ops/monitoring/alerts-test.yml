@@ -6,7 +6,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="mailraft", instance="n1"}', values: '1x90' }
-      - { series: 'mailraft_queue_ready{instance="n1"}', values: '1x90' }
+      - { series: 'mailraft_ready{instance="n1"}', values: '1x90' }
       - { series: 'mailraft_node_fault{instance="n1", member="n1", cause="disk-full"}', values: '0x90' }
       - { series: 'mailraft_settings_unequal{instance="n1"}', values: '0x20 1x15 0x55' }
       - { series: 'mailraft_raft_leading{group="shard-0", instance="n1"}', values: '1x90' }
@@ -36,7 +36,7 @@ tests:
     input_series:
       - { series: 'up{job="mailraft", instance="n1"}', values: '1x20' }
       - { series: 'up{job="mailraft", instance="n2"}', values: '0x20' }
-      - { series: 'mailraft_queue_ready{instance="n1"}', values: '0x20' }
+      - { series: 'mailraft_ready{instance="n1"}', values: '0x20' }
       - { series: 'mailraft_raft_leading{group="control", instance="n1"}', values: '0x20' }
       - { series: 'mailraft_queue_shards_out{instance="n1"}', values: '1x20' }
     promql_expr_test:

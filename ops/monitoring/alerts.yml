@@ -15,7 +15,7 @@ groups:
           runbook: docs/operate/alerts/node-down.md
 
       - alert: MailraftNotReady
-        expr: mailraft_queue_ready == 0
+        expr: mailraft_ready == 0
         for: 2m
         labels: { severity: warning }
         annotations:

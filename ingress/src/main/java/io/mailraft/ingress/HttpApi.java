@@ -5,7 +5,6 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.ingress.http.resend.ResendApi;
 import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.submission.HttpAcceptMetrics;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
@@ -50,8 +49,7 @@ public final class HttpApi implements AutoCloseable {
     queue = node.queue();
     AccessControl access = policy.access();
     HeapBudget budget = path.heap();
-    HttpSubmissionContext context =
-        HttpSubmissionContext.of(config, path, access, new HttpAcceptMetrics(node.metrics()));
+    HttpSubmissionContext context = HttpSubmissionContext.of(config, path, access);
     calls =
         new BlockingCalls(
             HeapShare.HTTP_REQUESTS.capacity(2 * BlockingCalls.REQUEST_BYTES),

@@ -13,7 +13,6 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -27,6 +26,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -63,7 +63,7 @@ public final class NodeMetrics {
     FunctionCounter.builder("mailraft.log.dropped", registry, ignored -> dropped.getAsLong())
         .description("log lines that were dropped because the log queue was full")
         .register(registry);
-    Gauge.builder("mailraft.queue.ready", queue, q -> q.notReadyReason().isEmpty() ? 1 : 0)
+    Gauge.builder("mailraft.ready", queue, q -> q.notReadyReason().isEmpty() ? 1 : 0)
         .description("1 while mail can be accepted")
         .register(registry);
     Gauge.builder("mailraft.queue.shards.out", queue, q -> q.health().shardsOut().size())
@@ -206,29 +206,13 @@ public final class NodeMetrics {
         .description("open SMTP sessions")
         .tags(tags)
         .register(registry);
-    Counter messages =
-        Counter.builder("mailraft.smtp.messages.accepted")
-            .description("Messages accepted by SMTP")
-            .tags(tags)
-            .register(registry);
-    Counter recipients =
-        Counter.builder("mailraft.smtp.recipients.accepted")
-            .description("Recipients of messages accepted by SMTP")
-            .tags(tags)
-            .register(registry);
-    DistributionSummary sizes =
-        DistributionSummary.builder("mailraft.smtp.message.size")
-            .description("Size of messages accepted by SMTP")
-            .baseUnit("bytes")
-            .tags(tags)
-            .register(registry);
     Map<SmtpEvents.Refusal, Counter> refused = new EnumMap<>(SmtpEvents.Refusal.class);
     for (SmtpEvents.Refusal reason : SmtpEvents.Refusal.values()) {
       refused.put(
           reason,
           Counter.builder("mailraft.smtp.sessions.refused")
               .description("Connections refused before their SMTP session")
-              .tags(tags.and("reason", reason.name()))
+              .tags(tags.and("reason", reason.name().toLowerCase(Locale.ROOT)))
               .register(registry));
     }
     RefusalMetrics refusedMessages = new RefusalMetrics(registry, tags);
@@ -246,13 +230,6 @@ public final class NodeMetrics {
       @Override
       public void sessionRefused(Refusal reason) {
         Objects.requireNonNull(refused.get(reason)).increment();
-      }
-
-      @Override
-      public void messageAccepted(long bytes, int recipientCount) {
-        messages.increment();
-        recipients.increment(recipientCount);
-        sizes.record((double) bytes);
       }
 
       @Override

@@ -137,12 +137,10 @@ public final class TestMessages {
               .with(chain.recipient(client.forHooks(LISTENER), from.address(), to.address()));
       message.write(content, 0, content.length);
       message.end();
-      return message
-          .submit(
-              client,
-              new ClientEnvelope(from.address(), List.of(recipient), smtpUtf8, smtpUtf8),
-              decision)
-          .id();
+      return message.submit(
+          client,
+          new ClientEnvelope(from.address(), List.of(recipient), smtpUtf8, smtpUtf8),
+          decision);
     } catch (InvalidContentException e) {
       throw new IllegalArgumentException("the message is not valid", e);
     }

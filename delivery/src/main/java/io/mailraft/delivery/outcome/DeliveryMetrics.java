@@ -75,8 +75,8 @@ public final class DeliveryMetrics {
     gauges.put(
         zone.name(),
         List.of(
-            Gauge.builder(PREFIX + "claims.open", zone, ZoneGauges::openClaims)
-                .description("Claims taken and without an outcome")
+            Gauge.builder(PREFIX + "active", zone, ZoneGauges::openClaims)
+                .description("Deliveries that are active on this node")
                 .tag(ZONE, zone.name())
                 .register(registry),
             Gauge.builder(PREFIX + "connections.open", zone, ZoneGauges::connections)
@@ -85,7 +85,7 @@ public final class DeliveryMetrics {
                 .register(registry),
             Gauge.builder(PREFIX + "domains.limited", zone, ZoneGauges::limitedDomains)
                 .description(
-                    "Domains with a claim limit because they are throttled, slow or unreachable")
+                    "Throttled, slow or unreachable domains, whose active deliveries are limited")
                 .tag(ZONE, zone.name())
                 .register(registry)));
   }
@@ -190,7 +190,7 @@ public final class DeliveryMetrics {
       for (ConnectionAttempt.Failure why : ConnectionAttempt.Failure.values()) {
         missed.put(
             why,
-            Counter.builder(PREFIX + "connections.missed")
+            Counter.builder(PREFIX + "connections.failed")
                 .description("Failed attempts to connect to a receiver")
                 .tag(ZONE, zone)
                 .tag("reason", why.name().toLowerCase(Locale.ROOT))
@@ -213,7 +213,7 @@ public final class DeliveryMetrics {
       attempts =
           Timer.builder(PREFIX + "attempt")
               .description(
-                  "Time from the start of the transaction, or from the claim if there was none, to the outcome")
+                  "Time from the start of the transaction, or else since the delivery became active, to the outcome")
               .serviceLevelObjectives(BOUNDS)
               .tag(ZONE, zone)
               .register(registry);

@@ -84,7 +84,7 @@ final class SiteFailures {
     Site site = siteSource.site();
     AttemptRoute route =
         AttemptRoute.withoutConnection(
-            failure == ConnectionAttempt.Failure.NOWHERE ? "" : siteSource.recordedSource(), host);
+            failure == ConnectionAttempt.Failure.NO_HOST ? "" : siteSource.recordedSource(), host);
     // One failure, or a limit that other nodes have used up, says little about the next connection.
     boolean concernsOneMessage =
         failure == ConnectionAttempt.Failure.UNREACHABLE
@@ -93,13 +93,13 @@ final class SiteFailures {
                 || classifier.classify(route.hostName(), reply).category()
                     == ReplyCategory.RATE_LIMITED);
     switch (failure) {
-      case NOWHERE, REFUSES_ALL_MAIL ->
+      case NO_HOST, REFUSES_ALL_MAIL ->
           // Another attempt would end the same way while other connections work.
           site.hold = Optional.of(new Site.Hold(nowNanos + NO_HOST_NANOS, false, reply));
       case UNREACHABLE -> onUnreachable(siteSource, reply, host, nowNanos);
-      case UNBOUND -> sites.pause(siteSource, reply, host, nowNanos);
+      case SOURCE_MISSING -> sites.pause(siteSource, reply, host, nowNanos);
       case PROXY -> onProxyFailed(siteSource, reply, nowNanos);
-      case UNSUITED -> siteSource.health().blockAddressFamily(reply, host, nowNanos);
+      case ADDRESS_FAMILY -> siteSource.health().blockAddressFamily(reply, host, nowNanos);
       case BLOCKLISTED -> blocklist(siteSource, reply, host, nowNanos);
       case NO_SOCKET -> onNoSocket(site, reply, nowNanos, outcomes);
       case UNANSWERED ->
@@ -107,16 +107,16 @@ final class SiteFailures {
       case LIMITED -> {
         // The next connection waits in the queue of the limit.
       }
-      case GAVE_WAY -> onSilence(siteSource, reply, nowNanos);
+      case ABANDONED -> onSilence(siteSource, reply, nowNanos);
       case TLS_FAILED -> onTlsFailed(site, reply, route, nowNanos, outcomes);
     }
     sites.keep(siteSource);
     closeUnusable(siteSource, nowNanos);
     boolean otherSource =
-        failure != ConnectionAttempt.Failure.NOWHERE && sites.usable(site, nowNanos);
+        failure != ConnectionAttempt.Failure.NO_HOST && sites.usable(site, nowNanos);
     boolean triesOn =
         switch (failure) {
-          case NO_SOCKET, PROXY, TLS_FAILED, UNANSWERED, LIMITED, GAVE_WAY -> true;
+          case NO_SOCKET, PROXY, TLS_FAILED, UNANSWERED, LIMITED, ABANDONED -> true;
           case REFUSES_ALL_MAIL -> false;
           case UNREACHABLE -> otherSource && site.misses < SOURCES_TRIED_MAX;
           default -> otherSource;
@@ -129,7 +129,7 @@ final class SiteFailures {
               ? site.takeIf(claim -> claim.claim().messageId().equals(first.get()))
               : site.drain();
       endClaims(site, tried, failure, reply, route, nowNanos, outcomes);
-      if (!otherSource && !site.hasWaiting() && failure != ConnectionAttempt.Failure.NOWHERE) {
+      if (!otherSource && !site.hasWaiting() && failure != ConnectionAttempt.Failure.NO_HOST) {
         claimLimiter.onAllSourcesPaused(site, nowNanos);
       }
     }
@@ -145,12 +145,12 @@ final class SiteFailures {
       PendingOutcomes outcomes) {
     List<ActiveClaim> waiting = tried;
     if (site.refusedBy().isEmpty()
-        && (failure == ConnectionAttempt.Failure.UNSUITED || NoAnswer.isReason(reply))) {
+        && (failure == ConnectionAttempt.Failure.ADDRESS_FAMILY || NoAnswer.isReason(reply))) {
       waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
     }
     switch (failure) {
       case BLOCKLISTED -> deferBlocklisted(waiting, reply, route, outcomes);
-      case NOWHERE, REFUSES_ALL_MAIL -> outcomes.refused(waiting, reply, route);
+      case NO_HOST, REFUSES_ALL_MAIL -> outcomes.refused(waiting, reply, route);
       // Whatever the reply's code is, it says nothing about the messages.
       default -> defer(site, waiting, reply, route, outcomes);
     }

@@ -39,7 +39,7 @@ final class SourceHealth {
     /** The site did not answer, or replied 4yz to everything. */
     DEAD,
     /** The site has no address of the source's address family. */
-    UNSUITED,
+    ADDRESS_FAMILY,
     /** The site says that the source is blocklisted. */
     BLOCKLISTED
   }
@@ -136,7 +136,7 @@ final class SourceHealth {
 
   /** Pauses the source because the site has no address of its address family. */
   synchronized void blockAddressFamily(SmtpReply reply, String host, long nowNanos) {
-    startPause(Cause.UNSUITED, BACKOFF_MIN, reply, host, nowNanos);
+    startPause(Cause.ADDRESS_FAMILY, BACKOFF_MIN, reply, host, nowNanos);
   }
 
   /** Pauses the source because the site has blocklisted it. */

@@ -171,7 +171,7 @@ public final class ConnectionAttempt {
   /** Reasons why there is no connection. */
   public enum Failure {
     /** There is no host to connect to. */
-    NOWHERE,
+    NO_HOST,
     /** No host could be reached, or none accepted mail. */
     UNREACHABLE,
     /** The hosts are busy with other connections. */
@@ -179,15 +179,15 @@ public final class ConnectionAttempt {
     /** The hosts have reached a connection limit. */
     LIMITED,
     /** No host had answered when this node had to give up the connection. */
-    GAVE_WAY,
+    ABANDONED,
     /** TLS has failed with a host that may be used in clear text, but not for this mail. */
     TLS_FAILED,
     /** Every host answers that it never accepts mail (521, RFC 7504). */
     REFUSES_ALL_MAIL,
     /** The source address has another address family than the hosts. */
-    UNSUITED,
+    ADDRESS_FAMILY,
     /** The source address cannot be bound on this machine. */
-    UNBOUND,
+    SOURCE_MISSING,
     /** The proxy of the source has failed. */
     PROXY,
     /** A host says that the source is blocklisted. */
@@ -563,7 +563,7 @@ public final class ConnectionAttempt {
             if (channel.isPresent()) {
               interrupt(reply);
             } else {
-              connectFailed(Failure.GAVE_WAY, why);
+              connectFailed(Failure.ABANDONED, why);
             }
           }
         });
@@ -626,10 +626,10 @@ public final class ConnectionAttempt {
 
   private Failure failure() {
     if (gaveWay) {
-      return Failure.GAVE_WAY;
+      return Failure.ABANDONED;
     }
     if (unbound) {
-      return Failure.UNBOUND;
+      return Failure.SOURCE_MISSING;
     }
     if (unanswered) {
       return Failure.UNANSWERED;
@@ -640,7 +640,7 @@ public final class ConnectionAttempt {
     if (tried > 0 || policyFailed) {
       return allPermanent ? Failure.REFUSES_ALL_MAIL : Failure.UNREACHABLE;
     }
-    return unsuited ? Failure.UNSUITED : Failure.NOWHERE;
+    return unsuited ? Failure.ADDRESS_FAMILY : Failure.NO_HOST;
   }
 
   private void onAddresses(HostAddressResolver.Result result) {

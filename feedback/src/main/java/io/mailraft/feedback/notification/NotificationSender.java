@@ -278,25 +278,22 @@ public final class NotificationSender implements AutoCloseable {
           identity);
       message.end();
       MessageId stored =
-          message
-              .submit(
-                  new ClientInfo(
-                      InetAddress.getLoopbackAddress(),
-                      "",
-                      "",
-                      PROTOCOL,
-                      envelope.getUser(),
-                      "",
-                      false,
-                      SenderRights.UNLIMITED),
-                  new ClientEnvelope(
-                      "",
-                      List.of(
-                          new RecipientAddress(NotificationContent.recipient(envelope), domain)),
-                      content.eightBit(),
-                      envelope.getSmtpUtf8()),
-                  HookDecision.NONE)
-              .id();
+          message.submit(
+              new ClientInfo(
+                  InetAddress.getLoopbackAddress(),
+                  "",
+                  "",
+                  PROTOCOL,
+                  envelope.getUser(),
+                  "",
+                  false,
+                  SenderRights.UNLIMITED),
+              new ClientEnvelope(
+                  "",
+                  List.of(new RecipientAddress(NotificationContent.recipient(envelope), domain)),
+                  content.eightBit(),
+                  envelope.getSmtpUtf8()),
+              HookDecision.NONE);
       Optional.ofNullable(counters.get(kind)).ifPresent(Counter::increment);
       MESSAGES
           .atInfo()

@@ -4,11 +4,11 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.smtp.syntax.ContentScanner;
 import io.mailraft.ingress.smtp.syntax.ContentSink;
 import io.mailraft.ingress.smtp.syntax.Reply;
-import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.ingress.submission.IncomingMessage;
 import io.mailraft.ingress.submission.InvalidContentException;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.policy.hook.HookException;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -30,7 +30,7 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
   private final long deadlineNanoTime;
   private final ContentScanner scanner;
   private final IncomingMessage message;
-  private Optional<AcceptedMessage> acceptedMessage = Optional.empty();
+  private Optional<MessageId> acceptedId = Optional.empty();
   private Optional<Reply> refusal = Optional.empty();
 
   ContentReceiver(SmtpSession session, MailTransaction transaction, boolean dotted) {
@@ -144,14 +144,12 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
     runStep(message::end);
     runStep(this::submit);
     close();
-    SmtpEvents events = session.listenerContext().events();
-    if (acceptedMessage.isPresent()) {
+    if (acceptedId.isPresent()) {
       // The only 250 for a message. submit has returned, so a majority has it on disk (I1).
-      events.messageAccepted(acceptedMessage.get().bytes(), acceptedMessage.get().recipients());
-      return Reply.of(250, "2.0.0", "Ok: queued as " + acceptedMessage.get().id());
+      return Reply.of(250, "2.0.0", "Ok: queued as " + acceptedId.get());
     }
     Reply answer = refusal.orElse(Reply.INTERNAL_ERROR);
-    events.messageRefused(answer.code(), answer.enhanced());
+    session.listenerContext().events().messageRefused(answer.code(), answer.enhanced());
     session.onContentRefused(transaction, answer);
     return answer;
   }
@@ -159,7 +157,7 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
   private void submit() throws InvalidContentException, QueueException, HookException {
     // Send the replies to earlier pipelined commands before the wait for the queue.
     session.channel().flush();
-    acceptedMessage =
+    acceptedId =
         Optional.of(
             message.submit(
                 session.clientInfo(transaction.smtpUtf8()),

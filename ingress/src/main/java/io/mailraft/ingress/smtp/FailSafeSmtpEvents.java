@@ -32,11 +32,6 @@ final class FailSafeSmtpEvents implements SmtpEvents {
   }
 
   @Override
-  public void messageAccepted(long bytes, int recipients) {
-    guard(() -> listener.messageAccepted(bytes, recipients));
-  }
-
-  @Override
   public void messageRefused(int code, String enhanced) {
     guard(() -> listener.messageRefused(code, enhanced));
   }

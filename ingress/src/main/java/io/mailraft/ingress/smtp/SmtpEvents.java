@@ -28,9 +28,6 @@ public interface SmtpEvents {
   /** Called when a connection was refused. */
   void sessionRefused(Refusal reason);
 
-  /** Called when a message was accepted, after its commit by a majority. */
-  void messageAccepted(long bytes, int recipients);
-
   /**
    * Called when the content of a message was refused.
    *

@@ -289,7 +289,7 @@ public final class IncomingMessage implements AutoCloseable {
    * @throws InvalidContentException if hooks have made the header section too large
    * @throws HookException if a hook refuses the message
    */
-  public AcceptedMessage submit(ClientInfo clientInfo, ClientEnvelope mail, HookDecision decision)
+  public MessageId submit(ClientInfo clientInfo, ClientEnvelope mail, HookDecision decision)
       throws InvalidContentException, QueueException, HookException {
     ParsedHeaders received =
         parsedHeaders.orElseThrow(() -> new IllegalStateException("submit called before end"));
@@ -318,7 +318,7 @@ public final class IncomingMessage implements AutoCloseable {
   /**
    * @param returning whether the message returns to the sender of forwarded mail
    */
-  private AcceptedMessage store(
+  private MessageId store(
       ClientInfo clientInfo,
       ClientEnvelope mail,
       String sender,
@@ -390,8 +390,7 @@ public final class IncomingMessage implements AutoCloseable {
                 ? Set.of(signing.getDomain())
                 : senderDomains(messageHeaders, routes.input()));
     SkippedZoneLog.log(LOG, id, routes.skipped());
-    return new AcceptedMessage(
-        id, mail.recipients().size(), complete.bytes(), !id.equals(complete.id()));
+    return id;
   }
 
   /** Returns whether the zone of a recipient takes the mail of a sender for forwarded mail. */

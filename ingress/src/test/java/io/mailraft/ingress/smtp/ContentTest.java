@@ -70,7 +70,6 @@ class ContentTest {
                   .setDomain("example.net")
                   .setZone("default")
                   .build());
-      assertThat(listener.events.all).contains("accepted 1");
     }
   }
 
@@ -224,7 +223,7 @@ class ContentTest {
       assertThat(client.data("Received: x\r\n".repeat(3) + "\r\n" + "x".repeat(998) + "\r\n.\r\n"))
           .startsWith("250 2.0.0 ");
       assertThat(listener.events.all)
-          .contains("refused 554 5.6.0", "refused 552 5.3.4", "refused 554 5.4.6", "accepted 1");
+          .contains("refused 554 5.6.0", "refused 552 5.3.4", "refused 554 5.4.6");
     }
   }
 

@@ -42,11 +42,6 @@ final class RecordedEvents implements SmtpEvents {
   }
 
   @Override
-  public void messageAccepted(long bytes, int recipients) {
-    add("accepted " + recipients);
-  }
-
-  @Override
   public void messageRefused(int code, String enhanced) {
     add("refused " + code + " " + enhanced);
   }

@@ -139,7 +139,7 @@ class IncomingMessageTest {
     }
   }
 
-  private AcceptedMessage submit() throws Exception {
+  private MessageId submit() throws Exception {
     RequestKey key = RequestKey.of("shop", "one", new byte[RequestKey.BYTES]);
     SubmissionOptions options =
         new SubmissionOptions(List.of(), "", 0, 0, Optional.empty(), Optional.of(key));
@@ -168,8 +168,8 @@ class IncomingMessageTest {
 
   @Test
   void a_repeat_waits_for_its_first_before_it_is_counted() throws Exception {
-    FutureTask<AcceptedMessage> first = new FutureTask<>(this::submit);
-    FutureTask<AcceptedMessage> repeat = new FutureTask<>(this::submit);
+    FutureTask<MessageId> first = new FutureTask<>(this::submit);
+    FutureTask<MessageId> repeat = new FutureTask<>(this::submit);
     Thread.ofPlatform().start(first);
     assertThat(uploads.charging.await(WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
     Thread repeating = Thread.ofPlatform().start(repeat);
@@ -177,10 +177,8 @@ class IncomingMessageTest {
       Thread.onSpinWait();
     }
     uploads.maySay.countDown();
-    AcceptedMessage accepted = first.get(WAIT_SECONDS, TimeUnit.SECONDS);
-    assertThat(accepted.repeated()).isFalse();
-    assertThat(repeat.get(WAIT_SECONDS, TimeUnit.SECONDS))
-        .isEqualTo(new AcceptedMessage(accepted.id(), 1, accepted.bytes(), true));
+    MessageId accepted = first.get(WAIT_SECONDS, TimeUnit.SECONDS);
+    assertThat(repeat.get(WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(accepted);
     assertThat(uploads.charged).hasValue(1);
     assertThat(uploads.givenBack).hasValue(0);
   }

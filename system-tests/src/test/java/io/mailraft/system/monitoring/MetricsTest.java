@@ -218,7 +218,7 @@ class MetricsTest {
         .containsEntry("mailraft_raft_leading{group=\"shard-0\"}", 1.0)
         .containsEntry("mailraft_raft_leader_changes_total{group=\"shard-0\"}", 1.0)
         .containsEntry("mailraft_raft_apply_lag_entries{group=\"shard-0\"}", 0.0)
-        .containsEntry("mailraft_queue_ready", 1.0)
+        .containsEntry("mailraft_ready", 1.0)
         .containsEntry("mailraft_log_dropped_total", 0.0);
     assertThat(series.get("mailraft_queue_oldest_age_seconds{zone=\"default\"}"))
         .as("five deliveries are deferred")

@@ -40,7 +40,7 @@ class NoConnectionTest {
 
   private static double missed(Rig rig, String reason) {
     return rig.registry
-        .get("mailraft.delivery.connections.missed")
+        .get("mailraft.delivery.connections.failed")
         .tags("zone", "default", "reason", reason)
         .counter()
         .count();
@@ -74,12 +74,12 @@ class NoConnectionTest {
       for (int i = 0; i < 3; i++) {
         rig.engine.offer(rig.message("rcpt@to.example"));
       }
-      until(() -> missed(rig, "nowhere") > 0);
+      until(() -> missed(rig, "no_host") > 0);
       for (int i = 0; i < 50; i++) {
         assertThat(rig.deliver(rig.message("x@other.example")).getFirst())
             .isInstanceOf(Outcome.Delivered.class);
       }
-      assertThat(missed(rig, "nowhere")).isLessThan(5);
+      assertThat(missed(rig, "no_host")).isLessThan(5);
       gate.countDown();
       assertThat(rig.await(3)).allMatch(Outcome.Delivered.class::isInstance);
     }
@@ -94,7 +94,7 @@ class NoConnectionTest {
                 .start()) {
       Outcome.Delivered delivered = (Outcome.Delivered) rig.deliverOne();
       assertThat(delivered.source()).isEqualTo(A);
-      assertThat(missed(rig, "unbound")).isBetween(1.0, 2.0);
+      assertThat(missed(rig, "source_missing")).isBetween(1.0, 2.0);
       assertThat(missed(rig, "unreachable")).isZero();
     }
   }

@@ -55,7 +55,7 @@ public final class SocketShortage {
 
   private static double missed(Rig rig) {
     return rig.registry
-        .get("mailraft.delivery.connections.missed")
+        .get("mailraft.delivery.connections.failed")
         .tags("reason", "no_socket", "zone", "default")
         .counter()
         .count();

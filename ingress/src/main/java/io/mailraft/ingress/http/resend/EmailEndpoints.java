@@ -84,7 +84,7 @@ final class EmailEndpoints {
       log.onAccepted();
     }
     // The response follows the return of submit: a majority now has the message on disk (I1).
-    String id = submitted.submission().accepted().id().toString();
+    String id = submitted.submission().id().toString();
     exchange.json(HttpStatus.OK, Json.of(Map.of("id", id)));
   }
 

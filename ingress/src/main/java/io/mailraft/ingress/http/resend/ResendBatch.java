@@ -48,7 +48,7 @@ final class ResendBatch implements BatchEndpoint.Format {
 
     @Override
     public synchronized void accepted(int index, MessageSubmitter.Submitted submitted) {
-      ids.put(index, submitted.submission().accepted().id().toString());
+      ids.put(index, submitted.submission().id().toString());
     }
 
     @Override

@@ -26,21 +26,19 @@ import java.util.function.Supplier;
  * @param listener settings of the listener
  * @param hostname domain of a generated Message-ID if the From field has none
  * @param reserved returns the domains that accounts have; empty before the node has read them
- * @param metrics counters of accepted messages
  */
 public record HttpSubmissionContext(
     SubmissionContext context,
     HttpConfig listener,
     String hostname,
-    Supplier<Optional<Reservations>> reserved,
-    HttpAcceptMetrics metrics) {
+    Supplier<Optional<Reservations>> reserved) {
 
   /** Name of the listener in ZoneMTA for messages over HTTP. */
   private static final String LISTENER = "api";
 
   /** Creates the context of a node. */
   public static HttpSubmissionContext of(
-      MailraftConfig config, SubmissionPath path, AccessControl access, HttpAcceptMetrics metrics) {
+      MailraftConfig config, SubmissionPath path, AccessControl access) {
     return new HttpSubmissionContext(
         new SubmissionContext(
             LISTENER,
@@ -50,8 +48,7 @@ public record HttpSubmissionContext(
             path),
         config.http(),
         config.smtp().getFirst().hostname(),
-        access.authenticator()::reservations,
-        metrics);
+        access.authenticator()::reservations);
   }
 
   /** Returns whether all clients may choose zones, users and origins. */
@@ -110,10 +107,6 @@ public record HttpSubmissionContext(
   public HttpSubmissionContext staging(
       MessageSubmission uploads, Consumer<QuotaReservation> onCharge) {
     return new HttpSubmissionContext(
-        new SubmissionContext(context, uploads, onCharge),
-        listener,
-        hostname,
-        reserved,
-        HttpAcceptMetrics.NONE);
+        new SubmissionContext(context, uploads, onCharge), listener, hostname, reserved);
   }
 }

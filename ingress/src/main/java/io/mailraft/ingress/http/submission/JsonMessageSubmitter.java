@@ -2,9 +2,9 @@ package io.mailraft.ingress.http.submission;
 
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.compose.MessageDraft;
-import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
@@ -18,9 +18,9 @@ public final class JsonMessageSubmitter {
    * Message that was committed to the queue.
    *
    * @param mail envelope
-   * @param accepted id and counts of the message
+   * @param id id of the message, or of the earlier one that the request repeats
    */
-  public record Submitted(MailEnvelope mail, AcceptedMessage accepted) {}
+  public record Submitted(MailEnvelope mail, MessageId id) {}
 
   /**
    * Composes a message and submits it. Returns after a majority of nodes has the message on disk
@@ -81,9 +81,6 @@ public final class JsonMessageSubmitter {
   private static Optional<Submitted> findRepeated(
       MailEnvelope mail, HttpSubmissionContext context, SubmissionOptions options)
       throws QueueException {
-    return context
-        .context()
-        .known(options)
-        .map(id -> new Submitted(mail, new AcceptedMessage(id, mail.recipients().size(), 0, true)));
+    return context.context().known(options).map(id -> new Submitted(mail, id));
   }
 }

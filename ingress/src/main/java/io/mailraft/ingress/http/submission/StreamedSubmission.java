@@ -3,7 +3,6 @@ package io.mailraft.ingress.http.submission;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.IncomingMessage;
@@ -18,6 +17,7 @@ import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.policy.hook.RecipientAddress;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.memory.HeapReservation;
 import java.io.ByteArrayOutputStream;
@@ -201,8 +201,7 @@ public final class StreamedSubmission implements AutoCloseable {
    * @throws InputException if there are too many recipients
    * @throws ApiException if a hook rejects the message or cannot be called
    */
-  public AcceptedMessage commit(MailEnvelope mail, DsnOptions dsn)
-      throws IOException, QueueException {
+  public MessageId commit(MailEnvelope mail, DsnOptions dsn) throws IOException, QueueException {
     check(mail, dsn, context);
     ClientInfo clientInfo = client.clientInfo();
     try {
@@ -215,9 +214,7 @@ public final class StreamedSubmission implements AutoCloseable {
               mail.smtpUtf8(),
               dsn.returned(),
               dsn.envelopeId());
-      AcceptedMessage accepted = message.submit(clientInfo, envelope, decision);
-      context.metrics().accepted(accepted);
-      return accepted;
+      return message.submit(clientInfo, envelope, decision);
     } catch (InvalidContentException e) {
       throw rejected(e);
     } catch (HookException e) {

@@ -249,11 +249,9 @@ public final class BatchEndpoint implements RefusalLog.Call {
     }
   }
 
-  private MessageSubmitter.Submitted commit(
+  private static MessageSubmitter.Submitted commit(
       StagedMessage message, MessageSubmitter.Submitted staged) throws QueueException {
-    MessageSubmitter.Submitted committed = message.commit().map(staged::committedAs).orElse(staged);
-    context.metrics().accepted(committed.submission().accepted());
-    return committed;
+    return message.commit().map(staged::committedAs).orElse(staged);
   }
 
   /** Waits for earlier batches, because the libraries do not repeat a refused one. */

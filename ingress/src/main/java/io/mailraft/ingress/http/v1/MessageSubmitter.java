@@ -8,7 +8,6 @@ import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.json.RequestFingerprint;
-import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
@@ -59,13 +58,7 @@ public final class MessageSubmitter {
   public record Submitted(JsonMessageSubmitter.Submitted submission, Optional<Instant> sendAt) {
     /** Returns the result after the commit of a staged message has returned this id. */
     Submitted committedAs(MessageId id) {
-      AcceptedMessage staged = submission.accepted();
-      return new Submitted(
-          new JsonMessageSubmitter.Submitted(
-              submission.mail(),
-              new AcceptedMessage(
-                  id, staged.recipients(), staged.bytes(), !id.equals(staged.id()))),
-          sendAt);
+      return new Submitted(new JsonMessageSubmitter.Submitted(submission.mail(), id), sendAt);
     }
   }
 

@@ -54,7 +54,7 @@ final class MessagesEndpoint implements RefusalLog.Call {
       JsonMessageSubmitter.Submitted submission = submitted.submission();
       return new Accepted(
           status,
-          submission.accepted().id().toString(),
+          submission.id().toString(),
           submission.mail().sender(),
           submission.mail().recipients().stream().map(Mailbox::address).toList(),
           submitted.sendAt().map(Instant::toString).orElse(null));

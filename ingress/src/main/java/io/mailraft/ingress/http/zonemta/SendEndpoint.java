@@ -41,7 +41,7 @@ final class SendEndpoint implements RefusalLog.Call {
           JsonMessageSubmitter.submit(draft, context, client, SubmissionOptions.NONE, heap, log);
       log.onAccepted();
       // The response follows the return of submit: a majority now has the message on disk (I1).
-      SubmissionSupport.respond(exchange, submitted.mail(), submitted.accepted());
+      SubmissionSupport.respond(exchange, submitted.mail(), submitted.id());
     }
   }
 }

@@ -8,12 +8,12 @@ import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.StreamedSubmission;
-import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.smtp.DsnOptions;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
@@ -60,10 +60,10 @@ final class SendRawEndpoint implements RefusalLog.Call {
       submission.end();
       MailEnvelope mail = envelope.with(submission.headerFields());
       log.onEnvelope(mail);
-      AcceptedMessage accepted = submission.commit(mail, DsnOptions.NONE);
+      MessageId id = submission.commit(mail, DsnOptions.NONE);
       log.onAccepted();
       // The response follows the return of commit: a majority now has the message on disk (I1).
-      SubmissionSupport.respond(exchange, mail, accepted);
+      SubmissionSupport.respond(exchange, mail, id);
     }
   }
 }

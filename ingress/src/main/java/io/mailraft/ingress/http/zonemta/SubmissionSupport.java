@@ -3,8 +3,8 @@ package io.mailraft.ingress.http.zonemta;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.ingress.submission.AcceptedMessage;
 import io.mailraft.mail.address.Mailbox;
+import io.mailraft.queue.model.MessageId;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.util.List;
@@ -14,16 +14,15 @@ final class SubmissionSupport {
   private SubmissionSupport() {}
 
   /** Sends ZoneMTA's response to an accepted message. */
-  static void respond(HttpCall exchange, MailEnvelope mail, AcceptedMessage accepted)
-      throws IOException {
+  static void respond(HttpCall exchange, MailEnvelope mail, MessageId id) throws IOException {
     exchange.json(
         HttpStatus.OK,
         Json.of(
             new Queued(
-                accepted.id().toString(),
+                id.toString(),
                 mail.sender(),
                 mail.recipients().stream().map(Mailbox::address).toList(),
-                "Message queued as " + accepted.id())));
+                "Message queued as " + id)));
   }
 
   private record Queued(String id, String from, List<String> to, String response) {}

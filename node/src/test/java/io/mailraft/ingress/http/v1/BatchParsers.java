@@ -7,7 +7,6 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.http.submission.ApiClient;
-import io.mailraft.ingress.http.submission.HttpAcceptMetrics;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.smtp.SmtpParsers;
@@ -18,7 +17,6 @@ import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.node.parsers.ScratchDirectory;
 import io.mailraft.runtime.memory.HeapBudget;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -39,11 +37,7 @@ public final class BatchParsers {
 
   private static final HttpSubmissionContext CONTEXT =
       new HttpSubmissionContext(
-          SmtpParsers.submissionContext(),
-          defaultSettings(),
-          "mx.example",
-          Optional::empty,
-          new HttpAcceptMetrics(new SimpleMeterRegistry()));
+          SmtpParsers.submissionContext(), defaultSettings(), "mx.example", Optional::empty);
 
   private BatchParsers() {}
 
