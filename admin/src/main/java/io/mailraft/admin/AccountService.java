@@ -95,10 +95,10 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
     ErrorStatus.respond(
         observer,
         () -> {
-          AccountStore.Page page = accounts.list(request.getAfter());
+          AccountStore.Page page = accounts.list(request.getCursor());
           return ListAccountsResponse.newBuilder()
               .addAllAccounts(page.accounts().stream().map(this::withDomains).toList())
-              .setMore(page.more())
+              .setNext(page.more() ? page.accounts().getLast().getName() : "")
               .build();
         });
   }
@@ -407,14 +407,14 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
           int limit = request.getLimit() == 0 ? AUDIT_ENTRIES_DEFAULT : request.getLimit();
           AuditEntries.Page page =
               audit.list(
-                  request.getBefore(),
+                  request.getCursor(),
                   Math.clamp(limit, 1, AUDIT_ENTRIES_MAX),
                   request.getAccount(),
                   request.getText(),
                   Caller.current().mayCall(Role.ADMIN));
           return ListAuditEntriesResponse.newBuilder()
               .addAllEntries(page.entries())
-              .setMore(page.more())
+              .setNext(page.more() ? page.entries().getLast().getId() : "")
               .build();
         });
   }

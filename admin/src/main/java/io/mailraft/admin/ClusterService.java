@@ -251,7 +251,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         ZoneStatus.newBuilder()
             .setName(name)
             .setQueued(counts.queued())
-            .setClaimed(counts.claimed())
+            .setActive(counts.claimed())
             .setDeferred(counts.deferred())
             .setHeld(counts.held())
             .setReroutedTo(cluster.document().reroutes().getOrDefault(name, ""));

@@ -82,7 +82,7 @@ final class QueueViews {
     SummarizeQueueResponse.Builder response =
         SummarizeQueueResponse.newBuilder()
             .setNowMillis(scans.nowMillis())
-            .setAgesMillis(tally.map(QueueTally::nowMillis).orElse(0L));
+            .setCountedMillis(tally.map(QueueTally::nowMillis).orElse(0L));
     if (!request.hasSelection() && (by == By.ZONE || by == By.DOMAIN)) {
       Exact exact = by == By.ZONE ? zones(zone, state) : domains(zone, state, limit);
       exact.rows().entrySet().stream()
@@ -129,7 +129,7 @@ final class QueueViews {
         zones(zone, state).rows().values().stream()
             .reduce(DeliveryCounts.ZERO, DeliveryCounts::plus);
     if (response.getRowsCount() == 0 && size(total, state) > 0) {
-      response.setAgesMillis(0); // The scan is older than the mail.
+      response.setCountedMillis(0); // The scan is older than the mail.
     }
     return response
         .setTotal(row("", total, state, tally.map(counted -> counted.total(zone, state))))
@@ -188,7 +188,7 @@ final class QueueViews {
         QueueRow.newBuilder()
             .setName(name)
             .setQueued(count(counts, state, State.QUEUED))
-            .setClaimed(count(counts, state, State.ACTIVE))
+            .setActive(count(counts, state, State.ACTIVE))
             .setDeferred(count(counts, state, State.DEFERRED))
             .setHeld(count(counts, state, State.HELD));
     group.ifPresent(found -> QueueRows.withAges(row, found));

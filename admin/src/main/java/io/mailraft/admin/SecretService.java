@@ -73,9 +73,10 @@ final class SecretService extends SecretsGrpc.SecretsImplBase {
     respond(
         observer,
         () -> {
-          List<Row<SealedSecret>> rows = secrets.list(request.getAfter(), PAGE + 1);
+          List<Row<SealedSecret>> rows = secrets.list(request.getCursor(), PAGE + 1);
           ListSecretsResponse.Builder response =
-              ListSecretsResponse.newBuilder().setMore(rows.size() > PAGE);
+              ListSecretsResponse.newBuilder()
+                  .setNext(rows.size() > PAGE ? rows.get(PAGE - 1).key() : "");
           rows.stream()
               .limit(PAGE)
               .forEach(

@@ -123,7 +123,7 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
               request.getOfAccount()
                   ? Optional.of(accounts.id(request.getAccount()))
                   : Optional.empty(),
-              request.getAfter(),
+              request.getCursor(),
               Math.clamp(limit, 1, SuppressionList.PAGE_MAX));
       page.entries().forEach(entry -> response.addEntries(accounts.shown(entry)));
       response.setNext(page.next());

@@ -114,7 +114,7 @@ class QueueViewsTest {
         "the end of the scan",
         () -> {
           last.add(view(views, request));
-          return last.getLast().getAgesMillis() > 0;
+          return last.getLast().getCountedMillis() > 0;
         });
     return last.getLast();
   }
@@ -169,7 +169,7 @@ class QueueViewsTest {
       submit(queue, 1, 5);
       SummarizeQueueResponse view = views.summarize(by("account").build());
       assertThat(view.getTotal().getQueued()).isEqualTo(5);
-      assertThat(view.getAgesMillis() == 0 || view.getRowsCount() == 1)
+      assertThat(view.getCountedMillis() == 0 || view.getRowsCount() == 1)
           .as("still counting, or counted: %s", view)
           .isTrue();
       assertThat(counted(views, by("account")).getRows(0).getQueued()).isEqualTo(5);

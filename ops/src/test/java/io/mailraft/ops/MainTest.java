@@ -281,7 +281,7 @@ class MainTest {
     assertThat(run("queue", "--server", address(), "--by", "account", "--timeout", "1s"))
         .isEqualTo(1);
     assertThat(out.toString()).contains("still being counted");
-    queue = SummarizeQueueResponse.newBuilder().setAgesMillis(1).setNowMillis(1).build();
+    queue = SummarizeQueueResponse.newBuilder().setCountedMillis(1).setNowMillis(1).build();
     assertThat(run("queue", "--server", address())).isZero();
     assertThat(out.toString()).endsWith("No mail waits.\n");
   }

@@ -176,13 +176,13 @@ class SelectionOperationsTest {
             operations,
             operations.create(operation("cancel", tag("claimed")).setRun(false).build()),
             "ready");
-    assertThat(ready.getInDelivery()).isEqualTo(5);
+    assertThat(ready.getActive()).isEqualTo(5);
     MessageId later = submit("claimed", "operations", 2);
 
     assertThat(operations.run(ready.getId())).isPresent();
     QueueOperation done = await(operations, ready, "done");
     assertThat(done.getChanged()).isEqualTo(5);
-    assertThat(done.getInDelivery()).isZero();
+    assertThat(done.getActive()).isZero();
     awaitState(claimed, DeliveryState.END_CANCELLED);
     assertThat(deliveries(later))
         .extracting(StoredDelivery::getState)
@@ -231,9 +231,9 @@ class SelectionOperationsTest {
 
     assertThat(apply(Operation.CANCEL, "", id, 1)).isEqualTo("PENDING");
     assertThat(apply(Operation.HOLD, "", id, 1)).isEqualTo("SUPERSEDED");
-    assertThat(apply(Operation.RELEASE, "", id, 1)).isEqualTo("CLAIMED");
+    assertThat(apply(Operation.RELEASE, "", id, 1)).isEqualTo("ACTIVE");
     assertThat(apply(Operation.HOLD, "", id, 2)).isEqualTo("PENDING");
-    assertThat(apply(Operation.RETRY, "", id, 2)).isEqualTo("CLAIMED");
+    assertThat(apply(Operation.RETRY, "", id, 2)).isEqualTo("ACTIVE");
     assertThat(apply(Operation.HOLD, "", id, 3)).isEqualTo("PENDING");
     assertThat(apply(Operation.RELEASE, "", id, 3)).isEqualTo("DONE");
     assertThat(apply(Operation.MOVE, "unserved", id, 4)).isEqualTo("PENDING");

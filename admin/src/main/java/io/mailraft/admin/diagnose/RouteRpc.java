@@ -75,7 +75,7 @@ public final class RouteRpc {
           recipients + " recipients; expected 1 to " + RECIPIENTS_MAX);
     }
     SmtpConfig listener = listener(request.getListener());
-    Account account = accounts.apply(request.getUser());
+    Account account = accounts.apply(request.getAccount());
     boolean trusted = listener.trustRouting() || account.trustRouting();
     MessageRouter routing =
         router.route(

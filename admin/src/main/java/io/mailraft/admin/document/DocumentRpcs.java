@@ -479,7 +479,7 @@ public final class DocumentRpcs {
     return answer
         .setVersion(document.version())
         .setAuthor(document.author())
-        .setStampMillis(document.stampMillis())
+        .setTimeMillis(document.stampMillis())
         .setComment(document.comment())
         .putAllReroutes(document.reroutes())
         .setConfirmUntilMillis(
@@ -514,7 +514,7 @@ public final class DocumentRpcs {
           DocumentVersion.newBuilder()
               .setVersion(version.version())
               .setAuthor(version.author())
-              .setStampMillis(version.stampMillis())
+              .setTimeMillis(version.stampMillis())
               .setComment(version.comment())
               .setYamlBytes(version.yamlBytes()));
     }

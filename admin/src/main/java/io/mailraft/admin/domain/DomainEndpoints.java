@@ -43,7 +43,6 @@ public final class DomainEndpoints {
   private static final int CONCURRENT_MAX = 8;
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
-  private static final String[] PAGING = {"limit", "after"};
 
   private final SubmissionEndpoints shared;
   private final SelfService calls;
@@ -77,7 +76,12 @@ public final class DomainEndpoints {
         .forEach(
             (path, format) -> {
               ErrorFormat errors = format.errors();
-              server.route().get(path).build(calls.reading(in(format, this::list), errors, PAGING));
+              server
+                  .route()
+                  .get(path)
+                  .build(
+                      calls.reading(
+                          in(format, this::list), errors, "limit", cursorParameter(format)));
               server.route().post(path).build(calls.changing(in(format, this::add), errors));
               server
                   .route()
@@ -136,9 +140,13 @@ public final class DomainEndpoints {
     return new AccountException(Reason.UNKNOWN, "the account has no such domain");
   }
 
+  private static String cursorParameter(DomainFormat format) {
+    return format == DomainFormat.V1 ? "cursor" : "after";
+  }
+
   private void list(HttpCall exchange, Account account, DomainFormat format) throws IOException {
-    QueryParameters parameters = QueryParameters.of(exchange, PAGING);
-    String after = parameters.text("after").orElse("");
+    QueryParameters parameters = QueryParameters.of(exchange, "limit", cursorParameter(format));
+    String after = parameters.text(cursorParameter(format)).orElse("");
     int limit = parameters.limit();
     List<ObjectNode> found =
         domains
@@ -152,12 +160,15 @@ public final class DomainEndpoints {
             .toList();
     boolean more = found.size() > limit;
     List<ObjectNode> page = more ? found.subList(0, limit) : found;
-    exchange.json(
-        HttpStatus.OK,
-        Json.of(
-            format == DomainFormat.V1
-                ? Map.of("domains", page, "more", more)
-                : Map.of("object", "list", "data", page, "has_more", more)));
+    Map<String, Object> body;
+    if (format != DomainFormat.V1) {
+      body = Map.of("object", "list", "data", page, "has_more", more);
+    } else if (more) {
+      body = Map.of("domains", page, "next", page.getLast().path("name").asText());
+    } else {
+      body = Map.of("domains", page);
+    }
+    exchange.json(HttpStatus.OK, Json.of(body));
   }
 
   private void add(HttpCall exchange, Account account, DomainFormat format)

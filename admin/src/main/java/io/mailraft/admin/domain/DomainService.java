@@ -131,11 +131,11 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
         () -> {
           List<Domain> page =
               request.getAccount().isEmpty()
-                  ? domains.store().list(request.getAfter(), PAGE)
+                  ? domains.store().list(request.getCursor(), PAGE)
                   : domains
                       .store()
                       .ofAccount(id(request.getAccount()))
-                      .filter(domain -> domain.id().compareTo(request.getAfter()) > 0)
+                      .filter(domain -> domain.id().compareTo(request.getCursor()) > 0)
                       .limit(PAGE)
                       .toList();
           ListDomainsResponse.Builder response =

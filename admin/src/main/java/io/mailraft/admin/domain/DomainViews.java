@@ -118,7 +118,7 @@ public final class DomainViews {
         .setSelector(key.selector())
         .setAlgorithm(stored.getAlgorithm())
         .setState(lastWord(stored.getState()))
-        .setRecord(stored.getCheck())
+        .setRecordCheck(stored.getCheck())
         .setRecordName(key.recordName())
         .setRecordText(stored.getRecord())
         .setCreatedMillis(stored.getCreatedMillis())

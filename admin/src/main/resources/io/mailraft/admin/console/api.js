@@ -11,6 +11,9 @@ function search(parameters) {
 
 const admin = (path, parameters = {}) => "/v1/admin/" + path.map(encodeURIComponent).join("/") + search(parameters);
 
+/** Pages name each filter of the statistics as the parameter "by" does. */
+const statistics = (path, { "sender-domain": senderDomain, ...others }) => admin(["statistics", ...path], { senderDomain, ...others });
+
 /** Paths of all calls that the console uses. */
 export const paths = {
   session: () => "/v1/session",
@@ -19,9 +22,9 @@ export const paths = {
   status: () => admin(["status"]),
   problems: () => admin(["problems"]),
   traffic: (parameters) => admin(["traffic"], parameters),
-  statistics: (parameters) => admin(["statistics"], parameters),
-  statisticsCsv: (parameters) => admin(["statistics", "export"], parameters),
-  replies: (parameters) => admin(["statistics", "replies"], parameters),
+  statistics: (parameters) => statistics([], parameters),
+  statisticsCsv: (parameters) => statistics(["export"], parameters),
+  replies: (parameters) => statistics(["replies"], parameters),
   logSearch: () => admin(["log", "search"]),
   quotas: (parameters) => admin(["quotas"], parameters),
   node: (name, action) => admin(["nodes", name, action]),

@@ -21,7 +21,7 @@ export function WaitingLink({ filter, field, value }) {
   const counted = useCall(paths.queue({ by: "zone", ["selection." + field]: value }), true).data;
   return html`
     <a href=${link(["deliveries"], { [filter]: value })}>
-      ${counted?.agesMillis > 0 ? `${plural(openDeliveries(counted.total), "delivery", "deliveries")} waiting` : "Waiting deliveries"}
+      ${counted?.countedMillis > 0 ? `${plural(openDeliveries(counted.total), "delivery", "deliveries")} waiting` : "Waiting deliveries"}
     </a>
   `;
 }
@@ -32,12 +32,12 @@ export function Changes({ name }) {
   const call = useCall(allowed ? paths.audit({ text: name, limit: ENTRIES }) : undefined, true);
   const entries = call.data?.entries.filter((entry) => entry.target.split(/[ ,]+/).includes(name)) ?? [];
   return (
-    (entries.length > 0 || call.data?.more || call.error) &&
+    (entries.length > 0 || call.data?.next || call.error) &&
     html`
       <section aria-labelledby="changes">
         <h2 id="changes">Changes by operators</h2>
         <${Result} call=${call}>
-          ${({ more }) => html`
+          ${({ next }) => html`
             <${Table} label="Changes by operators">
               <thead><tr><th>Time</th><th>Who</th><th>What</th><th>Reason</th></tr></thead>
               <tbody>
@@ -53,7 +53,7 @@ export function Changes({ name }) {
                 )}
               </tbody>
             <//>
-            ${(more || entries.length > CHANGES) && html`<p><a href=${link(["settings", "audit"], { text: name })}>Earlier changes</a></p>`}
+            ${(next || entries.length > CHANGES) && html`<p><a href=${link(["settings", "audit"], { text: name })}>Earlier changes</a></p>`}
           `}
         <//>
       </section>

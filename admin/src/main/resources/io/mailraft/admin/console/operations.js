@@ -173,9 +173,9 @@ export function OperationDetails({ operation }) {
       ${operation.changed > 0 && ` ${number(operation.changed)} changed.`} ${operation.unchanged > 0 && ` ${number(operation.unchanged)} had ended or no longer matched.`}
     </p>
     ${(counting || operation.state === "running") && html`<${Bar} value=${operation.checked} max=${operation.total} tone="good" />`}
-    ${operation.inDelivery > 0 &&
+    ${operation.active > 0 &&
     !ENDED.includes(operation.state) &&
-    html`<p>${plural(operation.inDelivery, "delivery is", "deliveries are")} being attempted now. They change after the attempt, unless it succeeds.</p>`}
+    html`<p>${plural(operation.active, "delivery is", "deliveries are")} being attempted now. They change after the attempt, unless it succeeds.</p>`}
     ${operation.delivered > 0 && html`<p class="notice warn">${plural(operation.delivered, "delivery", "deliveries")} of this selection arrived already.</p>`}
     ${operation.notice && html`<p class="notice warn"><${Text} value=${operation.notice} /></p>`}
     ${operation.error && html`<p class="notice bad"><${Text} value=${operation.error} /></p>`}

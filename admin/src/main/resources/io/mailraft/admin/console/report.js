@@ -26,7 +26,7 @@ export const PROPERTIES = {
   receiver: ["Receiver", "Receivers", "receivers"],
   source: ["Source", "Sources", "sources"],
   account: ["Account", "Accounts", "accounts"],
-  domain: ["Sender domain", "Sender domains"],
+  "sender-domain": ["Sender domain", "Sender domains"],
   tag: ["Tag", "Tags"],
   zone: ["Zone", "Zones"],
 };
@@ -329,8 +329,7 @@ export const VolumeChart = ({ row, period }) => html`<${StepChart} label=${`Deli
 const RateChart = ({ row, period }) => html`<${StepChart} label=${`Rates per ${period.step}`} row=${row} period=${period} lines=${RATE_LINES} rates />`;
 
 /** Returns the link to the deliveries of some filters, as far as their timelines are kept. */
-export const deliveriesLink = ({ receiver, domain, ...others }, more) =>
-  link(["deliveries"], { receiver, "sender-domain": domain, ...others, ...more });
+export const deliveriesLink = (filters, more) => link(["deliveries"], { ...filters, ...more });
 
 /** @param filters properties and period, as parameters of an address */
 function Refusals({ sum, filters }) {

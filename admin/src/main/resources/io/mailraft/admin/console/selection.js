@@ -21,11 +21,11 @@ const FILTERS = [
   ["subject", "subject", "Subject", "invoice"],
   ["older-than", "olderThan", "Older than", "2h"],
   ["newer-than", "newerThan", "Newer than", "1d"],
-  ["from", "from", "Submitted from", "2030-01-31T10:00:00Z"],
-  ["until", "until", "Submitted before", "2030-01-31T18:00:00Z"],
+  ["from", "after", "Submitted from", "2030-01-31T10:00:00Z"],
+  ["until", "before", "Submitted before", "2030-01-31T18:00:00Z"],
 ];
 
-const SINGLE = new Set(["subject", "olderThan", "newerThan", "from", "until"]);
+const SINGLE = new Set(["subject", "olderThan", "newerThan", "after", "before"]);
 const STATES = ["queued", "active", "deferred", "held", "delivered", "bounced", "expired", "cancelled", "suppressed", "all"];
 
 /** Returns the selection of the API for filters, which are objects like those for `link`. */

@@ -45,7 +45,7 @@ const DETAILS = [
   ["notification", "Notification"],
 ];
 
-/** The TLS of an attempt is an object. */
+/** The field `tls` is an object. */
 const detail = (value) => (typeof value === "object" ? Object.values(value).join(", ") : value);
 
 /** @param recipients whether each event names its recipient */

@@ -45,7 +45,7 @@ export const compact = (value) => (value < 10000 ? number(value) : COMPACT.forma
 export const plural = (count, one, many = one + "s") => `${number(count)} ${count === 1 ? one : many}`;
 
 /** Returns the sum of the open deliveries in a row with counts by state. */
-export const openDeliveries = (row) => row.queued + row.claimed + row.deferred + row.held;
+export const openDeliveries = (row) => row.queued + row.active + row.deferred + row.held;
 
 const two = (value) => String(value).padStart(2, "0");
 

@@ -79,7 +79,7 @@ class RouteRpcTest {
               request ->
                   request
                       .setListener("outside")
-                      .setUser(user)
+                      .setAccount(user)
                       .addHeaders("X-Sending-Zone: offers"));
       boolean trusted = user.equals("trusted");
       assertThat(answer.getTrusted()).as(user).isEqualTo(trusted);

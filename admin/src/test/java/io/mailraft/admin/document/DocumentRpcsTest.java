@@ -116,7 +116,7 @@ class DocumentRpcsTest {
     assertThat(got.getYaml()).isEqualTo(text);
     assertThat(got.getAuthor()).isEqualTo("ann");
     assertThat(got.getComment()).isEqualTo("five");
-    assertThat(got.getStampMillis()).isPositive();
+    assertThat(got.getTimeMillis()).isPositive();
     assertThat(get(GetDocumentRequest.newBuilder().setWithVersion(true).build()).getYaml())
         .isEqualTo(
             "# ours\nversion: %d\nzones:\n  eu: { connections: 5 }   # few\n"

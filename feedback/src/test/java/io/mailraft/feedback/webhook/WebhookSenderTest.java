@@ -206,6 +206,7 @@ class WebhookSenderTest {
               .setSender("shop@example.com")
               .setUser(account)
               .setAcceptedMillis(upload.id().millis())
+              .setTls("version=TLSv1.3 cipher=TLS_AES_256_GCM_SHA384")
               .setMetadata("{\"order\":7}")
               .addAllTags(List.of(tags))
               .build(),
@@ -246,7 +247,8 @@ class WebhookSenderTest {
       assertThat(request.path()).isEqualTo("/events?key=a%2Fb");
       assertThat(request.body())
           .startsWith("{\"type\":\"events\",\"timestamp\":\"")
-          .contains("\"type\":\"accepted\"", id.toString(), "\"metadata\":{\"order\":7}");
+          .contains("\"type\":\"accepted\"", id.toString(), "\"metadata\":{\"order\":7}")
+          .contains("\"tls\":{\"version\":\"TLSv1.3\",\"cipher\":\"TLS_AES_256_GCM_SHA384\"}");
       try (InputStream document =
           EventJson.class.getResourceAsStream("/io/mailraft/ingress/http/v1/openapi.json")) {
         OpenApi openApi =

@@ -130,6 +130,12 @@ class DomainsTest {
     claim(customer, "b.example");
     assertThat(customer.post("/v1/domains", "{'name': 'c.example'}").body())
         .contains("allows an account 3 domains");
+
+    JsonNode first = json(customer.get("/v1/domains?limit=2"));
+    assertThat(first.findValuesAsText("name")).containsExactly("a.example", "b.example");
+    JsonNode last = json(customer.get("/v1/domains?limit=2&cursor=" + first.get("next").asText()));
+    assertThat(last.findValuesAsText("name")).containsExactly("xn--bcher-kva.example");
+    assertThat(last.has("next")).isFalse();
   }
 
   @Test

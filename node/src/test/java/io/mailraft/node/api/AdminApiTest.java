@@ -186,6 +186,23 @@ class AdminApiTest {
   }
 
   @Test
+  void the_next_of_a_page_is_the_cursor_of_the_following_one() throws Exception {
+    for (String domain : List.of("first.example", "second.example")) {
+      String body = "{\"target\": {\"domain\": \"%s\"}, \"reason\": \"paged\"}".formatted(domain);
+      assertThat(call("operator", "POST", "/v1/admin/suspensions", body).statusCode())
+          .isEqualTo(200);
+    }
+    String path = "/v1/admin/audit?text=paged&limit=1&cursor=";
+    JsonNode first = new ObjectMapper().readTree(call("operator", "GET", path, "").body());
+    JsonNode last =
+        new ObjectMapper()
+            .readTree(call("operator", "GET", path + first.get("next").asText(), "").body());
+    assertThat(first.findValuesAsText("target")).containsExactly("domain second.example");
+    assertThat(last.findValuesAsText("target")).containsExactly("domain first.example");
+    assertThat(last.get("next").asText()).isEmpty();
+  }
+
+  @Test
   void invalid_requests_are_rejected_with_the_reason() throws Exception {
     String why = "/v1/admin/messages/%s/why";
     assertProblem(call("reader", "GET", why.formatted("x"), ""), 400, "InvalidArgument", "x");

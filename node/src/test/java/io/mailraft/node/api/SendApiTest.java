@@ -72,7 +72,7 @@ class SendApiTest extends SendApiCase {
     HttpResponse<String> other =
         post(MESSAGES, message("another one", ""), "Idempotency-Key", "once");
     assertThat(other.statusCode()).isEqualTo(422);
-    assertThat(other.body()).contains("\"code\":\"KeyUsed\"");
+    assertThat(other.body()).contains("\"code\":\"IdempotencyKeyReused\"");
     HttpResponse<String> account =
         post(MESSAGES, body, "Idempotency-Key", "once", "X-Authenticated-User", "another");
     assertThat(id(account)).isNotEqualTo(id(first));
@@ -465,6 +465,17 @@ class SendApiTest extends SendApiCase {
         .doesNotContain(id);
     assertThat(post(MESSAGES + "?sendAt=now", message("with a query", "")).body())
         .contains("this call has no query parameters");
+  }
+
+  @Test
+  void the_statistics_have_times_as_the_document_describes() throws Exception {
+    var _ = id(post(MESSAGES, message("counted", "")));
+    String query = "?by=receiver&step=hour";
+    Await.until(
+        TIMEOUT, "the counts", () -> get("/v1/statistics" + query).body().contains("\"rows\":[{"));
+    assertThat(openApi.checked("get", "/v1/statistics", get("/v1/statistics" + query)).body())
+        .containsPattern("\"after\":\"[-0-9]+T..:00:00Z\"")
+        .containsPattern("\"time\":\"[-0-9]+T..:00:00Z\"");
   }
 
   private static boolean endedAs(String id, String state) {

@@ -285,17 +285,15 @@ public final class AccountCommand extends AdminCommand {
   @Command(name = "list", description = "Lists the accounts of the cluster.")
   int list() throws AdminException {
     ListAccountsResponse.Builder all = ListAccountsResponse.newBuilder();
-    boolean more = true;
-    while (more) {
-      String after =
-          all.getAccountsCount() == 0 ? "" : all.getAccounts(all.getAccountsCount() - 1).getName();
+    String cursor = "";
+    do {
       ListAccountsResponse page =
           rpc(
               AccountsGrpc.getListAccountsMethod(),
-              ListAccountsRequest.newBuilder().setAfter(after).build());
+              ListAccountsRequest.newBuilder().setCursor(cursor).build());
       all.addAllAccounts(page.getAccountsList());
-      more = page.getMore();
-    }
+      cursor = page.getNext();
+    } while (!cursor.isEmpty());
     output(
         all,
         out -> {

@@ -52,7 +52,7 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
             .setText(text)
             .setAccount(account)
             .setLimit(Math.clamp(limit, 1, 1000))
-            .setBefore(before)
+            .setCursor(before)
             .build();
     ListAuditEntriesResponse response = rpc(AccountsGrpc.getListAuditEntriesMethod(), request);
     output(
@@ -83,11 +83,9 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
           entry.getError());
     }
     table.print(out);
-    if (response.getMore()) {
+    if (!response.getNext().isEmpty()) {
       out.println();
-      out.println(
-          "There are older changes: --before "
-              + response.getEntries(response.getEntriesCount() - 1).getId());
+      out.println("There are older changes: --before " + response.getNext());
     }
   }
 }

@@ -168,11 +168,11 @@ public final class DomainCommand extends AdminCommand {
 
   private static String describe(DkimKeyInfo key) {
     boolean doubtful =
-        key.getState().equals("signing") && !List.of("", "visible").contains(key.getRecord());
+        key.getState().equals("signing") && !List.of("", "visible").contains(key.getRecordCheck());
     return key.getSelector()
         + " ("
         + key.getState()
-        + (doubtful ? "; record: " + key.getRecord() : "")
+        + (doubtful ? "; record: " + key.getRecordCheck() : "")
         + ")";
   }
 
@@ -192,7 +192,7 @@ public final class DomainCommand extends AdminCommand {
       ListDomainsResponse page =
           rpc(
               DomainsGrpc.getListDomainsMethod(),
-              ListDomainsRequest.newBuilder().setAccount(account).setAfter(all.getNext()).build());
+              ListDomainsRequest.newBuilder().setAccount(account).setCursor(all.getNext()).build());
       all.addAllDomains(page.getDomainsList()).setNext(page.getNext());
     } while (!all.getNext().isEmpty());
     output(

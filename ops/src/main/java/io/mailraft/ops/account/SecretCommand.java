@@ -103,15 +103,13 @@ public final class SecretCommand extends AdminCommand {
       description = "Lists the names of all secrets, with the time of their last change.")
   int list() throws AdminException {
     ListSecretsResponse.Builder all = ListSecretsResponse.newBuilder();
-    String after = "";
-    boolean more = true;
-    while (more) {
-      ListSecretsRequest request = ListSecretsRequest.newBuilder().setAfter(after).build();
+    String cursor = "";
+    do {
+      ListSecretsRequest request = ListSecretsRequest.newBuilder().setCursor(cursor).build();
       ListSecretsResponse page = rpc(SecretsGrpc.getListSecretsMethod(), request);
       all.addAllSecrets(page.getSecretsList());
-      more = page.getMore();
-      after = more ? page.getSecrets(page.getSecretsCount() - 1).getName() : "";
-    }
+      cursor = page.getNext();
+    } while (!cursor.isEmpty());
     output(
         all.build(),
         out -> {

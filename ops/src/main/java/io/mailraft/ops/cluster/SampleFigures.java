@@ -106,7 +106,7 @@ final class SampleFigures {
                 SampleStatistics.newBuilder()
                     .setTimeMillis(time.toEpochMilli())
                     .setAccount(ids.getOrDefault(customer.account(), ""))
-                    .setDomain(customer.domain())
+                    .setSenderDomain(customer.domain())
                     .setTag(customer.tag())
                     .setZone(customer.zone())
                     .setSource(source)

@@ -101,7 +101,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
 
   private static String waiting(StatusResponse status) {
     List<ZoneStatus> zones = status.getZonesList();
-    long due = zones.stream().mapToLong(zone -> zone.getQueued() + zone.getClaimed()).sum();
+    long due = zones.stream().mapToLong(zone -> zone.getQueued() + zone.getActive()).sum();
     long deferred = zones.stream().mapToLong(ZoneStatus::getDeferred).sum();
     long held = zones.stream().mapToLong(ZoneStatus::getHeld).sum();
     return (due + deferred + held) + " waiting (" + deferred + " deferred, " + held + " held)";
@@ -205,7 +205,7 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
       zones.row(
           zone.getName(),
           zone.getQueued(),
-          zone.getClaimed(),
+          zone.getActive(),
           zone.getDeferred(),
           zone.getHeld(),
           servers(zone));

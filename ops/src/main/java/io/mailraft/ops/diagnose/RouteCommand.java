@@ -78,7 +78,7 @@ public final class RouteCommand extends AdminCommand implements Callable<Integer
             .addAllHeaders(headers)
             .setOrigin(client)
             .setListener(listener)
-            .setUser(account)
+            .setAccount(account)
             .build();
     RouteResponse response = rpc(DiagnosticsGrpc.getRouteMethod(), request);
     output(response, out -> print(response, account, out));

@@ -30,9 +30,8 @@ import picocli.CommandLine.Option;
       "Exit status: 0, 2 if the input is invalid, 3 if the node cannot be reached."
     })
 public final class StatsCommand extends AdminCommand implements Callable<Integer> {
-  private static final String SENDER_DOMAIN = "sender-domain";
   private static final List<String> PROPERTIES =
-      List.of("account", SENDER_DOMAIN, "tag", "zone", "source", "receiver");
+      List.of("account", "sender-domain", "tag", "zone", "source", "receiver");
 
   @Option(
       names = "--by",
@@ -105,14 +104,14 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
     }
     GetStatisticsRequest request =
         GetStatisticsRequest.newBuilder()
-            .setBy(by.equals(SENDER_DOMAIN) ? "domain" : by)
+            .setBy(by)
             .setFromMillis(since.map(time -> Math.max(1, time.toEpochMilli())).orElse(0L))
             .setToMillis(until.map(time -> Math.max(1, time.toEpochMilli())).orElse(0L))
             .setStep(step)
             .setLimit(limit)
             .setReceiver(receiver)
             .setAccount(account)
-            .setDomain(domain)
+            .setSenderDomain(domain)
             .setTag(tag)
             .setZone(zone)
             .setSource(source)

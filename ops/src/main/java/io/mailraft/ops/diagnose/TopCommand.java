@@ -153,7 +153,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
   /** Waits until the node has counted the ages and reasons of a short queue. */
   private void awaitCounts() throws AdminException {
     try {
-      for (int i = 0; i < COUNT_TRIES && domains().getAgesMillis() == 0; i++) {
+      for (int i = 0; i < COUNT_TRIES && domains().getCountedMillis() == 0; i++) {
         TimeUnit.MILLISECONDS.sleep(COUNT_INTERVAL_MILLIS); // The node has no event for it.
       }
     } catch (InterruptedException e) {
@@ -232,7 +232,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
                 zones.row(
                     zone.getName(),
                     zone.getQueued(),
-                    zone.getClaimed(),
+                    zone.getActive(),
                     zone.getDeferred(),
                     zone.getHeld(),
                     zone.hasSuspension() ? "SUSPENDED" : zone.getUnserved() ? "UNSERVED" : "ok"));
@@ -246,7 +246,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
                   domains.row(
                       row.getName(),
                       QueueCommand.total(row),
-                      age(row.getOldestMillis(), view.domains().getAgesMillis()),
+                      age(row.getOldestMillis(), view.domains().getCountedMillis()),
                       ConsoleText.shortened(row.getReply(), REASON_CHARS)));
       domains.print(out);
     }
@@ -276,7 +276,7 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
   }
 
   private static long backlog(ZoneStatus zone) {
-    return zone.getQueued() + zone.getClaimed() + zone.getDeferred() + zone.getHeld();
+    return zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld();
   }
 
   private static String reason(Receiver receiver) {

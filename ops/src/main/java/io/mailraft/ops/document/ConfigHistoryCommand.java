@@ -31,7 +31,7 @@ final class ConfigHistoryCommand extends AdminCommand implements Callable<Intege
           for (DocumentVersion version : response.getVersionsList()) {
             table.row(
                 Long.toUnsignedString(version.getVersion()),
-                ConsoleText.time(version.getStampMillis()),
+                ConsoleText.time(version.getTimeMillis()),
                 version.getAuthor(),
                 Long.toUnsignedString(version.getYamlBytes()),
                 version.getComment());

@@ -231,7 +231,7 @@ public final class MessageCommand extends AdminCommand {
             case "done" -> "changed";
             case "pending" -> "pending: applies unless the attempt ends the delivery";
             case "superseded" -> "unchanged: another operation is pending";
-            case "claimed" -> "unchanged: it is active on a node";
+            case "active" -> "unchanged: it is active on a node";
             case "ended" -> "unchanged: the delivery has ended";
             case "held" -> "unchanged: it is held";
             case "scheduled" -> "unchanged: it waits for the time that its sender has set";

@@ -149,9 +149,9 @@ final class OperationDialog {
             .formatted(
                 operation.getMatching(),
                 operation.getMatching() == 1 ? "delivery matches" : "deliveries match",
-                operation.getInDelivery() == 0
+                operation.getActive() == 0
                     ? ""
-                    : ", of which %,d are being attempted".formatted(operation.getInDelivery())));
+                    : ", of which %,d are being attempted".formatted(operation.getActive())));
     if (operation.getMatching() > 0) {
       out.println(ConsoleText.printable("  zones:   " + largest(operation.getZonesList())));
       out.println(ConsoleText.printable("  domains: " + largest(operation.getDomainsList())));
@@ -201,7 +201,7 @@ final class OperationDialog {
     }
     boolean complete =
         operation.getState().equals("done")
-            && operation.getUnchanged() + operation.getInDelivery() == 0;
+            && operation.getUnchanged() + operation.getActive() == 0;
     return complete && operation.getChanged() > 0 ? 0 : ExitStatus.FAILED;
   }
 
@@ -212,8 +212,8 @@ final class OperationDialog {
     if (operation.getUnchanged() > 0) {
       text.append(", %,d had ended or no longer matched".formatted(operation.getUnchanged()));
     }
-    if (operation.getInDelivery() > 0 && Set.of("done", "failed").contains(operation.getState())) {
-      text.append(", %,d are still being attempted".formatted(operation.getInDelivery()));
+    if (operation.getActive() > 0 && Set.of("done", "failed").contains(operation.getState())) {
+      text.append(", %,d are still being attempted".formatted(operation.getActive()));
     }
     if (!operation.getState().equals("done")) {
       text.append("; the operation ")

@@ -75,7 +75,7 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
   @Override
   public Integer call() throws AdminException, InterruptedException {
     SummarizeQueueResponse view = view();
-    boolean counting = view.getAgesMillis() == 0;
+    boolean counting = view.getCountedMillis() == 0;
     output(
         view,
         out -> {
@@ -109,7 +109,7 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
       return "%,d deliveries wait and are still being counted; repeat the command in a moment."
           .formatted(total(view.getTotal()));
     }
-    if (view.getAgesMillis() == 0) {
+    if (view.getCountedMillis() == 0) {
       return "The queue is still being counted; try again.";
     }
     return request().hasSelection() ? "No waiting mail matches." : "No mail waits.";
@@ -121,7 +121,7 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
   }
 
   private static long age(SummarizeQueueResponse view) {
-    return TimeUnit.MILLISECONDS.toSeconds(view.getNowMillis() - view.getAgesMillis());
+    return TimeUnit.MILLISECONDS.toSeconds(view.getNowMillis() - view.getCountedMillis());
   }
 
   /** Returns whether the counts are old. */
@@ -139,7 +139,7 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
       SummarizeQueueResponse view = rpc(QueueAdminGrpc.getSummarizeQueueMethod(), request);
       long waited = System.nanoTime() - start;
       boolean counted =
-          view.getAgesMillis() > 0
+          view.getCountedMillis() > 0
               && (view.getRowsCount() > 0 || total(view.getTotal()) == 0)
               && (!isOld(view) || waited > AGES_TIMEOUT.toNanos());
       if (counted || waited > timeout) {
@@ -202,6 +202,6 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
 
   /** Returns the number of deliveries in all states. */
   public static long total(QueueRow row) {
-    return row.getQueued() + row.getClaimed() + row.getDeferred() + row.getHeld();
+    return row.getQueued() + row.getActive() + row.getDeferred() + row.getHeld();
   }
 }

@@ -376,7 +376,7 @@ public final class SuppressionCommand extends AdminCommand {
         .setOfAccount(account.isPresent())
         .setAccount(account.orElse(""))
         .setLimit(limit)
-        .setAfter(after)
+        .setCursor(after)
         .build();
   }
 

@@ -238,8 +238,7 @@ final class PostfixConversionsTest {
         () -> {
           states.clear();
           STATE.matcher(message(port, id)).results().forEach(state -> states.add(state.group(1)));
-          return !states.isEmpty()
-              && Collections.disjoint(states, List.of("queued", "claimed", "active"));
+          return !states.isEmpty() && Collections.disjoint(states, List.of("queued", "active"));
         });
     return states;
   }

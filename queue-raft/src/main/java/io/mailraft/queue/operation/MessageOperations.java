@@ -91,7 +91,7 @@ public final class MessageOperations {
     /** Another operation is pending for the delivery and has precedence. */
     SUPERSEDED,
     /** A node has claimed the delivery, so it was not retried, released or rescheduled. */
-    CLAIMED,
+    ACTIVE,
     /** The delivery had already ended. */
     ENDED,
     /** The delivery is held, so it was not retried. */
@@ -297,7 +297,7 @@ public final class MessageOperations {
     }
     // If the record did not change a waiting delivery, it was claimed when the record was applied.
     return row.claimed() || ShardReader.isReschedulable(row.delivery())
-        ? Result.CLAIMED
+        ? Result.ACTIVE
         : Result.OTHER;
   }
 
@@ -404,7 +404,7 @@ public final class MessageOperations {
       return done ? Result.DONE : Result.ENDED;
     }
     if (after.claimed() && request.operation().queues()) {
-      return Result.CLAIMED;
+      return Result.ACTIVE;
     }
     return switch (request.operation()) {
       case HOLD, MOVE, BOUNCE, CANCEL ->

@@ -176,7 +176,7 @@ final class ReplySearch {
     boolean isReport = event.getKind() == EventKind.EVENT_BOUNCE_REPORTED;
     return allows(request.getReceiver(), receiver(event, delivery))
         && allows(request.getSource(), isReport ? delivery.getSource() : event.getSource())
-        && allows(request.getDomain(), counted.getSenderDomain())
+        && allows(request.getSenderDomain(), counted.getSenderDomain())
         && (request.getTag().isEmpty()
             || counted.getTagsList().stream().anyMatch(tag -> allows(request.getTag(), tag)))
         && (request.getAccount().isEmpty()

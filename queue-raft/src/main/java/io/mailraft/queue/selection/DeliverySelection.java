@@ -119,8 +119,8 @@ public final class DeliverySelection {
         selection.getNewerThan().isEmpty()
             ? 0
             : nowMillis - duration("newer_than", selection.getNewerThan()).toMillis();
-    firstId = idAt("from", selection.getFrom(), 0);
-    endId = idAt("until", selection.getUntil(), MessageQuery.MILLIS_END);
+    firstId = idAt("after", selection.getAfter(), 0);
+    endId = idAt("before", selection.getBefore(), MessageQuery.MILLIS_END);
     if (firstId.compareTo(endId) >= 0) {
       throw new IllegalArgumentException("until: must be later than from");
     }

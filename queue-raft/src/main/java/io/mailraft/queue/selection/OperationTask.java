@@ -288,7 +288,7 @@ final class OperationTask {
               counted
                   .getOperationBuilder()
                   .setMatching(total.count())
-                  .setInDelivery(total.count(State.ACTIVE))
+                  .setActive(total.count(State.ACTIVE))
                   .setDelivered(delivered[0])
                   .setNotice(notice)
                   .setTotal(checked)
@@ -362,8 +362,7 @@ final class OperationTask {
     String omission = omission();
     end(
         omission.isEmpty() ? OperationState.DONE : OperationState.FAILED,
-        state ->
-            state.setChecked(state.getTotal()).setInDelivery(claimed.size()).setError(omission));
+        state -> state.setChecked(state.getTotal()).setActive(claimed.size()).setError(omission));
     if (!omission.isEmpty()) {
       LOG.warn("operation on a selection failed id={} error=\"{}\"", id, omission);
       return;
@@ -501,7 +500,7 @@ final class OperationTask {
         }
       }
       if (isStoreDue()) {
-        store(state -> state.setInDelivery(claimed.size()));
+        store(state -> state.setActive(claimed.size()));
       }
       TimeUnit.MILLISECONDS.sleep(200); // Attempts end without a notification.
     }

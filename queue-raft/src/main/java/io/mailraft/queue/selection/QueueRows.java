@@ -17,7 +17,7 @@ public final class QueueRows {
             QueueRow.newBuilder()
                 .setName(name)
                 .setQueued(group.count(State.QUEUED))
-                .setClaimed(group.count(State.ACTIVE))
+                .setActive(group.count(State.ACTIVE))
                 .setDeferred(group.count(State.DEFERRED))
                 .setHeld(group.count(State.HELD)),
             group)

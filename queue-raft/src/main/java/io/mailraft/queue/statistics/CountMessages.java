@@ -63,7 +63,7 @@ final class CountMessages {
     }
     return Tally.newBuilder()
         .setAccount(sample.getAccount())
-        .setDomain(sample.getDomain())
+        .setDomain(sample.getSenderDomain())
         .addTags(sample.getTag())
         .setZone(sample.getZone())
         .setSource(sample.getSource())

@@ -16,9 +16,9 @@ import java.util.function.ObjLongConsumer;
 /**
  * Entries of the statistics in the key-value store. Thread-safe.
  *
- * <p>Each view has an entry for each hour with mail, like {@code domain/2030-01-31T10}. After the
- * end of a day, its hours are summed in {@code domain/2030-01-31}. A day without this entry is read
- * from its hours. Days and hours are those of UTC, and are numbered from the Unix epoch.
+ * <p>Each view has an entry for each hour with mail, like {@code zone/2030-01-31T10}. After the end
+ * of a day, its hours are summed in {@code zone/2030-01-31}. A day without this entry is read from
+ * its hours. Days and hours are those of UTC, and are numbered from the Unix epoch.
  */
 final class CountStore {
   static final Namespace<StoredCounts> NAMESPACE =

@@ -8,8 +8,7 @@ import java.util.List;
 /** Property of deliveries by which the statistics count them. */
 public enum Property {
   ACCOUNT(240, 128),
-  /** Sender domain. */
-  DOMAIN(96, 48),
+  SENDER_DOMAIN(96, 48),
   TAG(48, 32),
   ZONE(16, 24),
   SOURCE(24, 48),
@@ -40,7 +39,7 @@ public enum Property {
   List<String> values(Tally tally) {
     return switch (this) {
       case ACCOUNT -> List.of(tally.getAccount());
-      case DOMAIN -> List.of(tally.getDomain());
+      case SENDER_DOMAIN -> List.of(tally.getDomain());
       case TAG ->
           tally.getTagsCount() == 0
               ? List.of("")

@@ -84,7 +84,7 @@ public final class StatisticsQuery {
     this.by =
         Optional.of(request.getBy()).filter(name -> !name.isEmpty()).map(StatisticsQuery::property);
     addFilter(Property.RECEIVER, request.getReceiver());
-    addFilter(Property.DOMAIN, request.getDomain());
+    addFilter(Property.SENDER_DOMAIN, request.getSenderDomain());
     addFilter(Property.TAG, request.getTag());
     addFilter(Property.ZONE, request.getZone());
     addFilter(Property.SOURCE, request.getSource());

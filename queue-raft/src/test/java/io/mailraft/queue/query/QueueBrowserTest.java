@@ -190,7 +190,7 @@ class QueueBrowserTest {
       QueueBrowser browser = cluster.queue("n2").browser();
       await("a claim", () -> browser.zone(ZONE).claimed() == 1);
       assertThat(operations.cancel(id, 2, "too late")).isEqualTo(Result.PENDING);
-      assertThat(operations.retry(id, 2, "it is being sent")).isEqualTo(Result.CLAIMED);
+      assertThat(operations.retry(id, 2, "it is being sent")).isEqualTo(Result.ACTIVE);
       assertThat(browser.deliveries(id, 1, 10))
           .extracting(row -> row.delivery().getState(), ListedDelivery::claimed)
           .containsExactly(

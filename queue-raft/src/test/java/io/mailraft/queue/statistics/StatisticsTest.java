@@ -159,6 +159,18 @@ class StatisticsTest {
   }
 
   @Test
+  void the_sender_domain_divides_and_filters_the_counts() throws Exception {
+    queue.addSampleStatistics(
+        List.of(
+            sample(DAY, "", "mx.a", 1).toBuilder().setSenderDomain("shop.example").build(),
+            sample(DAY, "", "mx.b", 20).toBuilder().setSenderDomain("news.example").build()));
+    assertThat(delivered(read(by("sender-domain"))))
+        .containsExactly("news.example 20", "shop.example 1");
+    assertThat(delivered(read(by("receiver").setSenderDomain("shop.example"))))
+        .containsExactly("mx.a 1");
+  }
+
+  @Test
   void an_account_reads_only_the_counts_of_its_id() throws Exception {
     queue.addSampleStatistics(
         List.of(

@@ -275,7 +275,7 @@ class ZoneMtaApiTest {
   private static void cancel(HttpCalls any, String path) throws Exception {
     Answer answer = any.delete(path);
     if (answer.status() != 200) {
-      assertError(answer, 409, "Claimed", "cancelled only if this attempt fails temporarily");
+      assertError(answer, 409, "Active", "cancelled only if this attempt fails temporarily");
     }
   }
 

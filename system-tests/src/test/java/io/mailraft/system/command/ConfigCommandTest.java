@@ -117,7 +117,7 @@ class ConfigCommandTest {
                                 DocumentVersion.newBuilder()
                                     .setVersion(9)
                                     .setAuthor("ann@host")
-                                    .setStampMillis(1_767_225_600_500L)
+                                    .setTimeMillis(1_767_225_600_500L)
                                     .setComment("new\u001b pool")
                                     .setYamlBytes(1234))
                             .addVersions(DocumentVersion.newBuilder().setVersion(8).setAuthor("n1"))

@@ -169,6 +169,6 @@ class ContainerClusterTest {
 
   private static boolean isEmpty(StatusResponse status) {
     return status.getZonesList().stream()
-        .allMatch(zone -> zone.getQueued() + zone.getClaimed() + zone.getDeferred() == 0);
+        .allMatch(zone -> zone.getQueued() + zone.getActive() + zone.getDeferred() == 0);
   }
 }

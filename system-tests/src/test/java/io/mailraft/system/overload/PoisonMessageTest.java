@@ -226,7 +226,7 @@ class PoisonMessageTest {
     try {
       List<ZoneStatus> zones = cluster.status(node).getZonesList();
       return zones.stream().mapToLong(ZoneStatus::getHeld).sum() == deliveries
-          && zones.stream().allMatch(zone -> zone.getQueued() + zone.getClaimed() == 0);
+          && zones.stream().allMatch(zone -> zone.getQueued() + zone.getActive() == 0);
     } catch (UnreachableException e) {
       return false;
     }

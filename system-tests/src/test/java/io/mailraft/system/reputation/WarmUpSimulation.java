@@ -345,7 +345,7 @@ final class WarmUpSimulation {
 
   private boolean isEmpty() {
     return cluster.status().getZonesList().stream()
-            .allMatch(zone -> zone.getQueued() + zone.getClaimed() + zone.getDeferred() == 0)
+            .allMatch(zone -> zone.getQueued() + zone.getActive() + zone.getDeferred() == 0)
         // The node that answers can lack the newest submissions.
         && statistics(GetStatisticsRequest.newBuilder()).getAccepted() >= accepted.size();
   }

@@ -268,7 +268,7 @@ class ReleasedDataTest {
         () -> {
           try {
             List<ZoneStatus> zones = cluster.status(node).getZonesList();
-            return zones.stream().allMatch(zone -> zone.getQueued() + zone.getClaimed() == 0)
+            return zones.stream().allMatch(zone -> zone.getQueued() + zone.getActive() == 0)
                 && zones.stream().mapToLong(zone -> zone.getDeferred() + zone.getHeld()).sum()
                     == deliveries;
           } catch (UnreachableException e) {

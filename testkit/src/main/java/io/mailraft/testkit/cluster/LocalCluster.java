@@ -471,7 +471,7 @@ public final class LocalCluster implements AutoCloseable {
           && status.getZonesList().stream()
               .allMatch(
                   (ZoneStatus zone) ->
-                      zone.getQueued() + zone.getClaimed() + zone.getDeferred() + zone.getHeld()
+                      zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld()
                           == 0);
     } catch (UnreachableException e) {
       // The node is starting or stopping. The caller checks again.

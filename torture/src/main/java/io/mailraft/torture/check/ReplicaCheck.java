@@ -99,14 +99,14 @@ public final class ReplicaCheck {
               status.getZonesList().stream()
                   .filter(
                       zone ->
-                          zone.getQueued() + zone.getClaimed() + zone.getDeferred() + zone.getHeld()
+                          zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld()
                               != 0)
                   .map(
                       zone ->
-                          "%d queued, %d claimed, %d deferred, %d held"
+                          "%d queued, %d active, %d deferred, %d held"
                               .formatted(
                                   zone.getQueued(),
-                                  zone.getClaimed(),
+                                  zone.getActive(),
                                   zone.getDeferred(),
                                   zone.getHeld()))
                   .toList());

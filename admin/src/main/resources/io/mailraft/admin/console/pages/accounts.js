@@ -35,10 +35,11 @@ function useAccounts(allowed) {
   const [call, setCall] = useState(allowed ? {} : { data: [] });
   const load = async () => {
     const accounts = [];
-    for (let more = allowed; more; ) {
-      const page = await get(paths.accounts({ after: accounts.at(-1)?.name }));
+    for (let more = allowed, cursor = ""; more; ) {
+      const page = await get(paths.accounts({ cursor }));
       accounts.push(...page.accounts);
-      more = page.more;
+      cursor = page.next;
+      more = cursor !== "";
     }
     return accounts;
   };

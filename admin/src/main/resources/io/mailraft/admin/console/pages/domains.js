@@ -12,9 +12,9 @@ const ALGORITHMS = [
 ];
 
 export function Domains() {
-  const [after, setAfter] = useState("");
+  const [cursor, setCursor] = useState("");
   const [notices, setNotices] = useState([]);
-  const call = useCall(paths.domains(after ? { after } : {}));
+  const call = useCall(paths.domains({ cursor }));
   const onAdded = (domain) => {
     setNotices(domain.notices);
     call.reload();
@@ -22,7 +22,7 @@ export function Domains() {
       open(link(["domains", domain.name]));
     }
   };
-  const used = (useStatistics({ by: "domain" }).data?.rows ?? []).map((row) => row.name).filter(Boolean);
+  const used = (useStatistics({ by: "sender-domain" }).data?.rows ?? []).map((row) => row.name).filter(Boolean);
   const [name, setName] = useState("");
   const show = (event) => {
     event.preventDefault();
@@ -36,8 +36,8 @@ export function Domains() {
       <${Field} label="Sender domain" placeholder="example.com" value=${name} onInput=${setName} required />
       <button>Check</button>
     </form>
-    <${Result} call=${call}>${(data) => html`<${DomainTable} domains=${data.domains} used=${after || data.next ? [] : used} />`}<//>
-    ${call.data?.next && html`<p><button type="button" onClick=${() => setAfter(call.data.next)}>Next page</button></p>`}
+    <${Result} call=${call}>${(data) => html`<${DomainTable} domains=${data.domains} used=${cursor || data.next ? [] : used} />`}<//>
+    ${call.data?.next && html`<p><button type="button" onClick=${() => setCursor(call.data.next)}>Next page</button></p>`}
   `;
 }
 
@@ -64,7 +64,7 @@ export function DomainTable({ domains, used, brief }) {
               <td><${State} value=${domain.state} /></td>
               ${!brief && html`<td><${Text} value=${owners(domain)} /></td>`}
               <td>${domain.keys.length === 0 && "none"}${domain.keys.map((key) => html`<span class="item">${key.selector} <${State} value=${key.state} /></span>`)}</td>
-              <td>${[...new Set(domain.keys.map((key) => key.record).filter(Boolean))].join(", ")}</td>
+              <td>${[...new Set(domain.keys.map((key) => key.recordCheck).filter(Boolean))].join(", ")}</td>
             </tr>
           `,
         )}
@@ -110,7 +110,7 @@ export function Domain({ name }) {
   return html`
     <p class="back"><a href=${link(["domains"])}>Domains</a></p>
     <h1><${Text} value=${name} /></h1>
-    <p class="actions"><a href=${link(["deliverability"], { domain: name })}>Deliverability</a></p>
+    <p class="actions"><a href=${link(["deliverability"], { "sender-domain": name })}>Deliverability</a></p>
     <${Notices} items=${notices} />
     ${call.error?.status === 404 || call.data?.state === "removed"
       ? html`<p>The cluster does not have this domain.</p><p class="actions"><${DomainButton} name=${name} onDone=${onChange} /></p>`
@@ -202,7 +202,7 @@ function Keys({ domain, keys, onChange }) {
         <article class="key" key=${key.selector}>
           <h3>${key.selector} <span class="muted">${key.algorithm}</span> <${State} value=${key.state} /></h3>
           <dl class="facts">
-            <div><dt>Last check</dt><dd><${Text} value=${key.record || "not checked yet"} /></dd></div>
+            <div><dt>Last check</dt><dd><${Text} value=${key.recordCheck || "not checked yet"} /></dd></div>
             <div><dt>Created</dt><dd><${Time} at=${key.createdMillis} /></dd></div>
           </dl>
           ${allowed && html`<${RemoveKeyButton} keyInfo=${key} onDone=${onChange} />`}

@@ -55,7 +55,7 @@ function searches({ q, state, from, until, account, domain, "sender-domain": sen
 /** Returns the selection of all deliveries that a search finds. */
 function selectionOf({ recipient, sender, tag, subject, messageId, state, after, before, account, senderDomain }) {
   const lists = { recipients: recipient, senders: sender, tags: tag, states: state || "all", accounts: account, senderDomains: senderDomain };
-  return { subject, messageId, from: after, until: before, ...Object.fromEntries(Object.entries(lists).map(([field, value]) => [field, value ? [value] : []])) };
+  return { subject, messageId, after, before, ...Object.fromEntries(Object.entries(lists).map(([field, value]) => [field, value ? [value] : []])) };
 }
 
 const newestFirst = (one, other) => (one.id < other.id ? 1 : -1);

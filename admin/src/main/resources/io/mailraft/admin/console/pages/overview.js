@@ -116,7 +116,7 @@ function Zones() {
                   <a href=${link(["zones", zone.name])}>${zone.name}</a>
                   ${zone.suspension && html` <${State} value="suspended" />`} ${zone.unserved && html` <${State} value="not served" />`}
                 </th>
-                ${Object.entries({ queued: zone.queued, active: zone.claimed, deferred: zone.deferred, held: zone.held }).map(
+                ${Object.entries({ queued: zone.queued, active: zone.active, deferred: zone.deferred, held: zone.held }).map(
                   ([state, count]) => html`
                     <td class="number">
                       ${count ? html`<a href=${link(["deliveries"], { zone: zone.name, state })}>${number(count)}</a>` : "0"}

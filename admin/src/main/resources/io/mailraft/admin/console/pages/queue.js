@@ -116,7 +116,7 @@ function HeatMap({ data, by, filters, view }) {
     <p class="muted">
       Each column has the deliveries up to this age.${" "}
       ${data.rowCount > rows.length && `The ${plural(rows.length, "row")} with the most deliveries. `}
-      ${data.agesMillis > 0 ? html`Ages counted <${Time} at=${data.agesMillis} />.` : "Ages are being counted."}
+      ${data.countedMillis > 0 ? html`Ages counted <${Time} at=${data.countedMillis} />.` : "Ages are being counted."}
     </p>
   `;
 }

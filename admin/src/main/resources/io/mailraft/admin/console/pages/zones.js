@@ -38,7 +38,7 @@ export function Zones() {
               <td class="number">${servers.some((server) => server.unlimited) ? "unlimited" : number(sum(servers, "connections"))}</td>
               <td>${servers.map((server) => server.node).join(", ")}</td>
               <td class="number">${number(zone.queued)}</td>
-              <td class="number">${number(zone.claimed)}</td>
+              <td class="number">${number(zone.active)}</td>
               <td class="number">${number(zone.deferred)}</td>
               <td class="number">${number(zone.held)}</td>
             </tr>

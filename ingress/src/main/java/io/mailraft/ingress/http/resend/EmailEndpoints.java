@@ -389,7 +389,7 @@ final class EmailEndpoints {
               "the email cannot be cancelled: it was sent, or has failed")
           : new ApiException(
               HttpStatus.CONFLICT,
-              "Claimed",
+              "Active",
               "the email is being sent; it is cancelled only if this attempt fails temporarily");
     }
     confirm(exchange, id);

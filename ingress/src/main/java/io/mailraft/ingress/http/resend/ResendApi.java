@@ -66,7 +66,7 @@ public final class ResendApi {
             call.serve(exchange, log);
           } catch (QueueException e) {
             if (e.reason() == QueueException.Reason.KEY_USED) {
-              throw new ApiException(HttpStatus.CONFLICT, "KeyUsed", e.text());
+              throw new ApiException(HttpStatus.CONFLICT, "IdempotencyKeyReused", e.text());
             }
             throw e;
           }

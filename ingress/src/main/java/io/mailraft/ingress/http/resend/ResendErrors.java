@@ -43,7 +43,7 @@ public final class ResendErrors implements ErrorFormat {
           error.message().startsWith("Idempotency-Key")
               ? "invalid_idempotency_key"
               : "invalid_parameter";
-      case "KeyUsed" -> "invalid_idempotent_request";
+      case "IdempotencyKeyReused" -> "invalid_idempotent_request";
       default -> name(error.status().code());
     };
   }

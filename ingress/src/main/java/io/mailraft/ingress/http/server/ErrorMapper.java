@@ -55,7 +55,7 @@ public final class ErrorMapper {
         LOG.debug("client disconnected request=\"{}\"", request, e);
         yield ApiError.of(
             HttpStatus.BAD_REQUEST,
-            "BrokenOff",
+            "IncompleteBody",
             "the client disconnected before the end of the request body",
             Optional.empty());
       }
@@ -120,7 +120,8 @@ public final class ErrorMapper {
           ApiError.of(
               HttpStatus.CONFLICT, "OlderNode", String.valueOf(e.getMessage()), Optional.empty());
       case KEY_USED ->
-          ApiError.of(HttpStatus.UNPROCESSABLE_ENTITY, "KeyUsed", text, Optional.empty());
+          ApiError.of(
+              HttpStatus.UNPROCESSABLE_ENTITY, "IdempotencyKeyReused", text, Optional.empty());
       case UNKNOWN -> ApiError.of(HttpStatus.NOT_FOUND, "NotFound", text, Optional.empty());
     };
   }

@@ -82,7 +82,7 @@ public final class MessageOperationEndpoints {
     MessageId id = find(exchange, "retry");
     access.checkRetry(exchange, id, 0, context.clock().instant());
     // A delivery that is being sent already needs no change.
-    Tally tally = new Tally(EnumSet.of(Result.DONE, Result.CLAIMED));
+    Tally tally = new Tally(EnumSet.of(Result.DONE, Result.ACTIVE));
     access
         .operations(exchange)
         .apply(
@@ -102,7 +102,7 @@ public final class MessageOperationEndpoints {
     private long changed;
     private long pending;
     private long unchanged;
-    private boolean anyClaimed;
+    private boolean anyActive;
     private long held;
     private long scheduled;
     private boolean anyOpen;
@@ -124,7 +124,7 @@ public final class MessageOperationEndpoints {
       } else {
         unchanged++;
       }
-      anyClaimed |= delivery.result() == Result.CLAIMED || delivery.result() == Result.SUPERSEDED;
+      anyActive |= delivery.result() == Result.ACTIVE || delivery.result() == Result.SUPERSEDED;
       held += delivery.row().delivery().getState() == DeliveryState.HELD ? 1 : 0;
       scheduled += delivery.result() == Result.SCHEDULED ? 1 : 0;
       anyOpen |= ShardReader.isOpen(delivery.row().delivery());
@@ -214,9 +214,9 @@ public final class MessageOperationEndpoints {
   }
 
   private static ApiException conflict(Tally tally, String verb) {
-    if (tally.anyClaimed) {
+    if (tally.anyActive) {
       return new ApiException(
-          HttpStatus.CONFLICT, "Claimed", "the message is being sent and cannot be " + verb);
+          HttpStatus.CONFLICT, "Active", "the message is being sent and cannot be " + verb);
     }
     if (tally.held > 0) {
       return new ApiException(

@@ -38,7 +38,7 @@ final class DeliveryOperationEndpoints {
       // Clients of this API take any success to mean that the recipient gets no mail.
       throw new ApiException(
           HttpStatus.CONFLICT,
-          "Claimed",
+          "Active",
           "the delivery is being sent; it is cancelled only if this attempt fails temporarily");
     }
     respond(exchange, result);

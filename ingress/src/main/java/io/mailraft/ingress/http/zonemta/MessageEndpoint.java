@@ -184,7 +184,7 @@ final class MessageEndpoint implements BlockingCalls.Call {
 
   private static String status(ListedDelivery listed) {
     return switch (listed.delivery().getState()) {
-      case QUEUED -> listed.claimed() ? "CLAIMED" : "QUEUED";
+      case QUEUED -> listed.claimed() ? "ACTIVE" : "QUEUED";
       case DELIVERY_DEFERRED -> "DEFERRED";
       case HELD -> "HELD";
       case END_DELIVERED,

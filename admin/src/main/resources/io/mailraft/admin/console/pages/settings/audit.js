@@ -10,16 +10,16 @@ export function Audit({ route }) {
   const account = route.query.get("account") ?? "";
   const text = route.query.get("text") ?? "";
   const [log, setLog] = useState({ entries: [] });
-  const load = async (before) => {
+  const load = async (cursor, before) => {
     try {
-      const page = await get(paths.audit({ account, text, before: before.at(-1)?.id, limit: PAGE_SIZE }));
-      setLog({ entries: [...before, ...(page.entries)], more: page.more });
+      const page = await get(paths.audit({ account, text, cursor, limit: PAGE_SIZE }));
+      setLog({ entries: [...before, ...(page.entries)], next: page.next });
     } catch (error) {
       setLog({ entries: before, error });
     }
   };
   useEffect(() => {
-    load([]);
+    load("", []);
   }, [account, text]);
   return html`
     <div class="toolbar">
@@ -29,7 +29,7 @@ export function Audit({ route }) {
     <${Problem} error=${log.error} />
     ${log.entries.length === 0 && !log.error ? html`<${Empty}>No change matches.<//>` : ""}
     ${log.entries.length > 0 && html`<${AuditTable} entries=${log.entries} />`}
-    ${log.more && html`<p><button type="button" onClick=${() => load(log.entries)}>More</button></p>`}
+    ${log.next && html`<p><button type="button" onClick=${() => load(log.next, log.entries)}>More</button></p>`}
   `;
 }
 

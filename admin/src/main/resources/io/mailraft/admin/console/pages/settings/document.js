@@ -139,7 +139,7 @@ function History({ versions, onDone }) {
           (version, index) => html`
             <tr key=${version.version}>
               <th>${version.version}</th>
-              <td><${Time} at=${version.stampMillis} /></td>
+              <td><${Time} at=${version.timeMillis} /></td>
               <td><${Text} value=${version.author} /></td>
               <td><${Text} value=${version.comment} /></td>
               <td class="number">${number(version.yamlBytes)}</td>

@@ -20,9 +20,9 @@ export function Suppressions({ route }) {
   const address = route.query.get("address") ?? "";
   const [list, setList] = useState({ entries: [] });
   const allowed = useRole("OPERATE");
-  const load = async (after, before) => {
+  const load = async (cursor, before) => {
     try {
-      const page = await get(paths.suppressions({ address, after, limit: PAGE_SIZE }));
+      const page = await get(paths.suppressions({ address, cursor, limit: PAGE_SIZE }));
       setList({ entries: [...before, ...(page.entries)], next: page.next });
     } catch (error) {
       setList({ entries: before, error });
@@ -36,7 +36,7 @@ export function Suppressions({ route }) {
     <div class="toolbar">
       <${FilterField} label="Address or domain" placeholder="ada@example.net" name="address" value=${address} />
       ${allowed && html`<${AddButton} onDone=${reload} />`}
-      <${ExportButton} key=${address} name="suppressions" lists=${[(after) => get(paths.suppressionsCsv({ address, after, limit: EXPORT_PAGE_SIZE }))]} command="mailraft suppression export" />
+      <${ExportButton} key=${address} name="suppressions" lists=${[(cursor) => get(paths.suppressionsCsv({ address, cursor, limit: EXPORT_PAGE_SIZE }))]} command="mailraft suppression export" />
     </div>
     <${Problem} error=${list.error} />
     ${list.entries.length === 0 && !list.error && html`<${Empty}>No entries.<//>`}

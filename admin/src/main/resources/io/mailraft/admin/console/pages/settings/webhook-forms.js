@@ -52,11 +52,12 @@ function Fields({ field, form }) {
 /** Returns a name that no stored secret has. */
 async function freeSecretName(wanted) {
   const names = new Set();
-  for (let more = true; more; ) {
-    const page = await get(paths.secrets({ after: [...names].at(-1) }));
+  let cursor = "";
+  do {
+    const page = await get(paths.secrets({ cursor }));
     page.secrets.forEach((secret) => names.add(secret.name));
-    more = page.more;
-  }
+    cursor = page.next;
+  } while (cursor);
   let name = wanted;
   for (let count = 2; names.has(name); count++) {
     name = `${wanted}-${count}`;

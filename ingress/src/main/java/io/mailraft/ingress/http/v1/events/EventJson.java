@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.v1.events;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.base.Splitter;
 import io.mailraft.api.EventNames;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Attempt;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -31,6 +33,11 @@ import java.util.function.Supplier;
 public final class EventJson {
   private static final Set<EventKind> BOUNCES =
       Set.of(EventKind.EVENT_BOUNCED, EventKind.EVENT_EXPIRED, EventKind.EVENT_BOUNCE_REPORTED);
+
+  /**
+   * Parser of the TLS in an envelope, like {@code version=TLSv1.3 cipher=TLS_AES_256_GCM_SHA384}.
+   */
+  private static final Splitter.MapSplitter TLS_WORDS = Splitter.on(' ').withKeyValueSeparator('=');
 
   private final Supplier<ClusterState> cluster;
 
@@ -220,7 +227,13 @@ public final class EventJson {
     text(json, "helo", envelope.getHelo());
     text(json, "protocol", envelope.getProtocol());
     text(json, "user", MessageOwner.userName(envelope));
-    text(json, "tls", envelope.getTls());
+    if (!envelope.getTls().isEmpty()) {
+      json.writeObjectFieldStart("tls");
+      for (Map.Entry<String, String> word : TLS_WORDS.split(envelope.getTls()).entrySet()) {
+        json.writeStringField(word.getKey(), word.getValue());
+      }
+      json.writeEndObject();
+    }
     text(json, "messageId", envelope.getMessageId());
     if (envelope.getSendAtMillis() > 0) {
       json.writeStringField("sendAt", time(envelope.getSendAtMillis()));

@@ -2,9 +2,12 @@ package io.mailraft.ingress.http.v1.events;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.GetStatisticsResponse;
+import io.mailraft.api.admin.StatisticsRow;
+import io.mailraft.api.admin.StatisticsStep;
 import io.mailraft.api.csv.StatisticsCsv;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
@@ -31,7 +34,42 @@ final class StatisticsEndpoint {
 
   void json(HttpCall exchange) throws IOException {
     GetStatisticsResponse response = read(exchange, request(exchange));
-    exchange.jsonStream(json -> JsonMessages.write(json, response));
+    exchange.jsonStream(json -> write(json, response));
+  }
+
+  /** Writes the response of the admin API, but with times in the format of {@code /v1}. */
+  private static void write(JsonGenerator json, GetStatisticsResponse response) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("after", EventJson.time(response.getFromMillis()));
+    json.writeStringField("before", EventJson.time(response.getToMillis()));
+    json.writeFieldName("total");
+    writeRow(json, response.getTotal());
+    json.writeArrayFieldStart("rows");
+    for (StatisticsRow row : response.getRowsList()) {
+      writeRow(json, row);
+    }
+    json.writeEndArray();
+    json.writeNumberField("rowCount", response.getRowCount());
+    json.writeBooleanField("sample", response.getSample());
+    json.writeEndObject();
+  }
+
+  private static void writeRow(JsonGenerator json, StatisticsRow row) throws IOException {
+    json.writeStartObject();
+    json.writeStringField("name", row.getName());
+    json.writeBooleanField("other", row.getOther());
+    json.writeFieldName("sum");
+    JsonMessages.write(json, row.getSum());
+    json.writeArrayFieldStart("steps");
+    for (StatisticsStep step : row.getStepsList()) {
+      json.writeStartObject();
+      json.writeStringField("time", EventJson.time(step.getFromMillis()));
+      json.writeFieldName("sum");
+      JsonMessages.write(json, step.getSum());
+      json.writeEndObject();
+    }
+    json.writeEndArray();
+    json.writeEndObject();
   }
 
   void csv(HttpCall exchange) throws IOException {
