@@ -27,7 +27,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateRenewal {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateRenewal.class);
-  private static final Duration INTERVAL = Duration.ofHours(1);
+
+  /**
+   * Short, because a node with an expired certificate is cut off. The check at its start can fail,
+   * or see a clock that is corrected a moment later.
+   */
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
 
   /** Remaining validity below which a certificate is renewed. */
   private static final Duration REMAINING_MIN =

@@ -27,6 +27,7 @@ import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -304,6 +306,13 @@ class JoinTokensTest {
     }
   }
 
+  private static List<String> problems(PeerCertificates certificates, Instant time) {
+    return certificates.expiries().stream()
+        .flatMap(expiry -> expiry.problem(time).stream())
+        .map(problem -> problem.severity().label() + ": " + problem.text())
+        .toList();
+  }
+
   @Test
   void a_certificate_is_renewed_in_time_and_for_a_new_address() throws Exception {
     PeerCertificateFiles files = PeerCertificateFiles.issued(directory);
@@ -324,8 +333,29 @@ class JoinTokensTest {
     certificates.reload();
     assertThat(certificates.certificate()).isEqualTo(first);
 
-    now = before.plus(Duration.ofDays(31));
-    renewal.renewIfNeeded("127.0.0.1");
+    assertThat(problems(certificates, before.plus(Duration.ofDays(60)))).isEmpty();
+    String subject = "The certificate " + files.certificate() + " for connections between nodes";
+    assertThat(problems(certificates, before.plus(Duration.ofDays(73))))
+        .containsExactly("warning: " + subject + " expires at " + first.getNotAfter().toInstant());
+    assertThat(problems(certificates, before.plus(Duration.ofDays(91))))
+        .containsExactly("critical: " + subject + " expired at " + first.getNotAfter().toInstant());
+
+    // The first run of the task still sees the old time, as after a start with a wrong clock.
+    CountDownLatch firstRun = new CountDownLatch(1);
+    InstantSource corrected =
+        () -> {
+          Instant time = now;
+          firstRun.countDown();
+          return time;
+        };
+    try (PeriodicTasks tasks = new PeriodicTasks()) {
+      HostPort same = new HostPort("127.0.0.1", 7100);
+      new CertificateRenewal("n1", files, authority, key, same, () -> same, corrected)
+          .start(tasks);
+      assertThat(firstRun.await(60, TimeUnit.SECONDS)).isTrue();
+      now = before.plus(Duration.ofDays(31));
+      Await.until(TIMEOUT, "the renewal", () -> !PeerCertificates.open(files).certificate().equals(first));
+    }
     certificates.reload();
     X509Certificate second = certificates.certificate();
     assertThat(second.getPublicKey()).isEqualTo(first.getPublicKey());
