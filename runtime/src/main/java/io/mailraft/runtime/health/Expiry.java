@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Period in which a certificate or a key is valid. The warning begins in the last fifth of the
@@ -40,16 +41,43 @@ public record Expiry(
   private static final int WARNING_DIVISOR = 5;
   private static final int AUTHORITIES_MAX = 10;
 
+  /** The certificate and its direct issuer, which each client needs. */
+  private static final int NEEDED_IN_CHAIN = 2;
+
   /** The clock of an issuer can be a little ahead. */
   private static final Duration START_TOLERANCE = Duration.ofMinutes(1);
 
   /**
-   * Returns the period in which all certificates of a chain are valid (RFC 5280 6.1.3). The chain
-   * belongs to this node, and its expiry is critical.
+   * Returns the periods of a chain that belongs to this node. The expiry of the certificate or of
+   * its direct issuer is critical. That of a higher issuer is a warning of its own, because it can
+   * be a cross-certificate, which clients with a newer root ignore.
    *
    * @param chain a certificate, then its issuers; not empty
    */
-  public static Expiry ofChain(
+  public static List<Expiry> ofChain(
+      String subject, List<X509Certificate> chain, String effect, String remedy) {
+    return Stream.concat(
+            Stream.of(
+                ofNeeded(subject, chain.stream().limit(NEEDED_IN_CHAIN).toList(), effect, remedy)),
+            chain.stream()
+                .skip(NEEDED_IN_CHAIN)
+                .map(
+                    issuer ->
+                        new Expiry(
+                            Kind.CERTIFICATE,
+                            Severity.WARNING,
+                            true,
+                            subject + ": its issuer " + issuer.getSubjectX500Principal(),
+                            issuer.getNotBefore().toInstant(),
+                            issuer.getNotAfter().toInstant(),
+                            "connections fail if the other side needs this issuer to verify the chain",
+                            "remove it from the chain if it is a cross-certificate; otherwise "
+                                + remedy)))
+        .toList();
+  }
+
+  /** Returns the period in which all of some certificates are valid (RFC 5280 6.1.3). */
+  private static Expiry ofNeeded(
       String subject, List<X509Certificate> chain, String effect, String remedy) {
     X509Certificate first =
         Collections.min(chain, Comparator.comparing(each -> each.getNotAfter().toInstant()));

@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.testkit.TestAuthority;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,6 +62,59 @@ class HealthChecksTest {
     assertThat(at(Duration.ofDays(90), Duration.ofSeconds(-30))).isEmpty();
     assertThat(at(Duration.ofDays(90), Duration.ofHours(-1)))
         .hasValue("critical: It is not valid before " + START);
+  }
+
+  /** Returns certificates with the name {@code CN=server} that end some days after the start. */
+  private static List<X509Certificate> ending(int... days) throws IOException {
+    TestAuthority authority = TestAuthority.create("root");
+    List<X509Certificate> all = new ArrayList<>();
+    for (int day : days) {
+      all.add(authority.issueUntil(day(day), "example.com").certificate());
+    }
+    return all;
+  }
+
+  private static Instant day(int number) {
+    return START.plus(Duration.ofDays(number));
+  }
+
+  private static List<String> problems(List<Expiry> expiries) {
+    return expiries.stream()
+        .flatMap(expiry -> expiry.problem(START).stream())
+        .map(problem -> problem.severity().label() + ": " + problem.text())
+        .toList();
+  }
+
+  @Test
+  void an_expired_cross_certificate_is_a_warning_and_hides_no_other_end() throws IOException {
+    String cross = "warning: It: its issuer CN=server expired at " + day(-1);
+    assertThat(problems(Expiry.ofChain("It", ending(60, 900, -1), "", ""))).containsExactly(cross);
+    assertThat(problems(Expiry.ofChain("It", ending(5, 900, -1), "", "")))
+        .containsExactly("warning: It expires at " + day(5), cross);
+    assertThat(problems(Expiry.ofChain("It", ending(60, -1, 900), "", "")))
+        .containsExactly("critical: It expired at " + day(-1));
+  }
+
+  @Test
+  void an_authority_gets_a_warning_until_its_file_has_a_successor() throws IOException {
+    Path file = Path.of("ca.crt");
+    assertThat(problems(Expiry.ofAuthorities(file, ending(31)))).isEmpty();
+    assertThat(problems(Expiry.ofAuthorities(file, ending(29))))
+        .containsExactly("warning: The authority CN=server in ca.crt expires at " + day(29));
+    assertThat(problems(Expiry.ofAuthorities(file, ending(-1))))
+        .containsExactly("warning: The authority CN=server in ca.crt expired at " + day(-1));
+    assertThat(problems(Expiry.ofAuthorities(file, ending(900, -1)))).isEmpty();
+  }
+
+  @Test
+  void only_the_last_authority_of_a_large_bundle_counts() throws IOException {
+    List<X509Certificate> bundle = ending(-1);
+    for (int i = 0; i < 9; i++) {
+      bundle.add(TestAuthority.create("root " + i).certificate());
+    }
+    assertThat(problems(Expiry.ofAuthorities(Path.of("ca.crt"), bundle))).hasSize(1);
+    bundle.add(TestAuthority.create("eleventh").certificate());
+    assertThat(problems(Expiry.ofAuthorities(Path.of("ca.crt"), bundle))).isEmpty();
   }
 
   @Test

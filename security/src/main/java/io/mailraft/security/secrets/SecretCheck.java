@@ -72,7 +72,7 @@ public final class SecretCheck {
               chain ->
                   Expiry.ofChain(
                       subject, chain, "mail of the zone leaves only while it is valid", remedy))
-          .ifPresent(findings::add);
+          .ifPresent(periods -> periods.forEach(findings::add));
     } catch (IllegalArgumentException e) {
       findings.add(
           HealthProblem.ofCluster(

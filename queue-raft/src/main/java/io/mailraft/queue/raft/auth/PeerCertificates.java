@@ -116,7 +116,7 @@ public final class PeerCertificates {
    */
   public List<Expiry> expiries() {
     Loaded loaded = current;
-    Expiry own =
+    List<Expiry> own =
         Expiry.ofChain(
             "The certificate " + files.certificate() + " for connections between nodes",
             loaded.chain(),
@@ -125,7 +125,7 @@ public final class PeerCertificates {
                 ? "check the clock, and search the log for certificate-renewal: the node renews it by itself"
                 : "renew the certificate and replace its files; the node loads them without a restart");
     List<X509Certificate> trusted = List.of(loaded.trust().getAcceptedIssuers());
-    return Stream.concat(Stream.of(own), Expiry.ofAuthorities(files.authority(), trusted).stream())
+    return Stream.concat(own.stream(), Expiry.ofAuthorities(files.authority(), trusted).stream())
         .toList();
   }
 
