@@ -34,6 +34,7 @@ import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.selection.QueueTally.By;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -50,6 +51,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Finds what prevents or delays mail now. */
 final class ProblemFinder {
@@ -94,6 +96,9 @@ final class ProblemFinder {
   /** The counts are those of the last scan, which the next call renews. */
   private static final Duration COUNT_TIMEOUT = Duration.ofMillis(100);
 
+  /** Further wait if there is no recent scan, because only a scan shows some problems. */
+  private static final Duration FIRST_COUNT_TIMEOUT = Duration.ofSeconds(1);
+
   private final QueueAdministration queue;
   private final NodeQuestions nodes;
   private final SiteList sites;
@@ -126,13 +131,14 @@ final class ProblemFinder {
   /** Returns the problems, the most harmful ones first. */
   ListProblemsResponse find() throws InterruptedException {
     NodeQuestions.Answers answers = nodes.sites("");
-    Optional<QueueTally> tally = queue.scans().tally(Selection.getDefaultInstance(), COUNT_TIMEOUT);
+    Optional<QueueTally> tally = tally();
     List<Problem> problems = new ArrayList<>();
     addGroups(problems);
     addNodes(answers, problems);
     addZones(problems);
     List<SiteView> views = sites.views(answers, "", HOUR);
     addSites(views, tally, problems);
+    tally.ifPresent(counted -> addDeferred(views, counted, problems));
     queue.assignment().ifPresent(current -> addWarmUps(current.settings(), views, problems));
     tally.flatMap(ProblemFinder::unsigned).ifPresent(problems::add);
     addActions(problems);
@@ -156,6 +162,12 @@ final class ProblemFinder {
                         .thenComparing(Comparator.comparingLong(Problem::getDeliveries).reversed()))
                 .toList())
         .build();
+  }
+
+  private Optional<QueueTally> tally() throws InterruptedException {
+    Selection all = Selection.getDefaultInstance();
+    Optional<QueueTally> recent = queue.scans().tally(all, COUNT_TIMEOUT);
+    return recent.isPresent() ? recent : queue.scans().tally(all, FIRST_COUNT_TIMEOUT);
   }
 
   private static Problem.Builder problem(
@@ -296,10 +308,7 @@ final class ProblemFinder {
     boolean stopsMail =
         STOPPING_FAULTS.stream()
             .filter(cause -> cause.label().equals(fault.getCause()))
-            .anyMatch(
-                cause ->
-                    queue.members().present().stream()
-                        .allMatch(member -> queue.health().reports().has(member.name(), cause)));
+.anyMatch(this::allHave);
     return problem(
             stopsMail ? CRITICAL : WARNING,
             "node-sick",
@@ -309,6 +318,11 @@ final class ProblemFinder {
         .setSinceMillis(fault.getSinceMillis())
         .setNode(node)
         .build();
+  }
+
+  private boolean allHave(FaultCause cause) {
+    return queue.members().present().stream()
+        .allMatch(member -> queue.health().reports().has(member.name(), cause));
   }
 
   private void addZones(List<Problem> problems) {
@@ -412,6 +426,108 @@ final class ProblemFinder {
         .setReceiver(view.name())
         .setSource(last.source())
         .setDeliveries(site.waiting())
+        .build();
+  }
+
+  /**
+   * Adds deferred mail that the results of the last hour do not explain. Late retries are hours
+   * apart, and a failed lookup has no host.
+   */
+  private void addDeferred(List<SiteView> views, QueueTally tally, List<Problem> problems) {
+    Set<ZoneHost> judged =
+        views.stream()
+            .filter(view -> view.hasResults() || isListed(view, problems))
+            .flatMap(view -> view.hosts().stream().map(host -> new ZoneHost(view.zone(), host)))
+            .collect(Collectors.toSet());
+    Stream<Problem> ofHosts =
+        deferrals(tally, By.RECEIVER)
+            .filter(mail -> !mail.name().isEmpty() && !mail.isOfDns())
+            .filter(mail -> !judged.contains(new ZoneHost(mail.zone(), mail.name())))
+            .limit(LISTED_MAX)
+            .filter(mail -> !hasAcceptedLast(mail.zone(), mail.name()))
+            .map(ProblemFinder::lateRetry);
+    Stream<Problem> ofDomains =
+        deferrals(tally, By.DOMAIN)
+            .filter(mail -> mail.isOfDns() && !allHave(FaultCause.NO_DNS))
+            .limit(LISTED_MAX)
+            .map(ProblemFinder::failedLookup);
+    problems.addAll(Stream.concat(ofHosts, ofDomains).toList());
+  }
+
+  private static boolean isListed(SiteView view, List<Problem> problems) {
+    return problems.stream()
+        .anyMatch(
+            problem ->
+                problem.getZone().equals(view.zone()) && problem.getReceiver().equals(view.name()));
+  }
+
+  private record ZoneHost(String zone, String host) {}
+
+  /**
+   * Deferred deliveries of a zone with the same category.
+   *
+   * @param name their host or domain
+   */
+  private record Deferrals(String zone, String name, QueueTally.Group.Part part) {
+    boolean isOfDns() {
+      return SmtpReply.find(part.reply()).filter(NoAnswer::isOfDns).isPresent();
+    }
+
+    Problem.Builder problem(String text, String check, String option) {
+      return ProblemFinder.problem(
+              WARNING,
+              "receiver-refuses",
+              text,
+              ReplyCategories.name(part.category()).replace('_', ' ') + ": " + part.reply(),
+              "%s; \"mailraft message retry --zone %s %s %s --reason TEXT\" tries the mail now"
+                  .formatted(check, zone, option, name))
+          .setZone(zone)
+          .setDeliveries(part.count());
+    }
+  }
+
+  /** Returns the hosts or domains with several deferrals that are not individual, most first. */
+  private static Stream<Deferrals> deferrals(QueueTally tally, By by) {
+    Optional<State> deferred = Optional.of(State.DEFERRED);
+    List<Deferrals> found = new ArrayList<>();
+    for (String zone : tally.groups(By.ZONE, "", deferred).keySet()) {
+      tally
+          .groups(by, zone, deferred)
+          .forEach(
+              (name, group) ->
+                  group
+                      .largestPart()
+                      .filter(part -> part.count() >= REFUSED_MIN)
+                      .filter(part -> part.category() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED)
+                      .filter(part -> !TrafficHistory.isIndividual(part.category()))
+                      .ifPresent(part -> found.add(new Deferrals(zone, name, part))));
+    }
+    return found.stream()
+        .sorted(Comparator.comparingLong((Deferrals mail) -> mail.part().count()).reversed());
+  }
+
+  /** Returns false if the results are not known any more, as after a restart. */
+  private boolean hasAcceptedLast(String zone, String host) {
+    LastResults last = queue.traffic().lastResults(zone, Set.of(host));
+    return last.delivered() > 0 && last.delivered() >= last.refused();
+  }
+
+  private static Problem lateRetry(Deferrals mail) {
+    return mail.problem(
+            "Mail of zone %s waits for its next attempt at %s".formatted(mail.zone(), mail.name()),
+            "solve the cause with the receiver",
+            "--receiver")
+        .setReceiver(mail.name())
+        .build();
+  }
+
+  private static Problem failedLookup(Deferrals mail) {
+    return mail.problem(
+            "Mail of zone %s to %s waits, because a DNS lookup failed"
+                .formatted(mail.zone(), mail.name()),
+            "repeat the lookup with \"mailraft probe postmaster@" + mail.name() + "\"",
+            "--domain")
+        .setDomain(mail.name())
         .build();
   }
 

@@ -61,7 +61,11 @@ final class SiteView {
 
   /** Returns whether there is mail for the site, or was lately. */
   boolean isInUse() {
-    return !results.isEmpty() || connections() > 0 || waiting() > 0;
+    return hasResults() || connections() > 0 || waiting() > 0;
+  }
+
+  boolean hasResults() {
+    return !results.isEmpty();
   }
 
   int connections() {

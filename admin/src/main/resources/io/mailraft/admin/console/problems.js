@@ -107,7 +107,7 @@ function Remedies({ problem }) {
       // The operating system chooses the address of a source that is named after its node.
       return [end, operation("move", "Move mail"), suspension("source", source.replace(/^node /, ""))];
     case "receiver-refuses":
-      return [operation("move", "Move mail"), operation("hold", "Hold mail"), suspension("receiver", receiver)];
+      return [operation("move", "Move mail"), operation("hold", "Hold mail"), receiver ? suspension("receiver", receiver) : suspension("domain", problem.domain)];
     case "automatic-action":
       return receiver ? end : suspension("zone", problem.zone);
     case "harmful-sender":
