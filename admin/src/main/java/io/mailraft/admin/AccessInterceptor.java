@@ -26,7 +26,6 @@ import io.mailraft.api.client.AdminClient;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.limit.WindowCounter;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -139,14 +138,12 @@ final class AccessInterceptor implements ServerInterceptor {
   /** Uses another thread, because this one can be an event loop. */
   private void auditRefusal(Caller caller, String method) {
     if (refusals.add(caller.name()) <= REFUSALS_MAX) {
-      Instant time = Instant.now(); // Wall clock: the log shows it to people.
       Thread.ofVirtual()
           .name("audit-refusal")
           .start(
               () ->
                   audit.add(
                       new AuditLog.Entry(
-                          time,
                           caller,
                           method,
                           Empty.getDefaultInstance(),
@@ -230,11 +227,9 @@ final class AccessInterceptor implements ServerInterceptor {
               : Optional.of(
                   Optional.ofNullable(status.getDescription()).orElse(status.getCode().name()));
       String method = String.valueOf(getMethodDescriptor().getBareMethodName());
-      Instant time = Instant.now(); // Wall clock: the log shows people when a change was made.
       try {
         audit.add(
-            new AuditLog.Entry(
-                time, caller, method, request, response.map(Redaction::redact), error));
+            new AuditLog.Entry(caller, method, request, response.map(Redaction::redact), error));
       } catch (RuntimeException e) {
         // The change is made already, so its client gets the result.
         LOG.error(

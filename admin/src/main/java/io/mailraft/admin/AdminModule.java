@@ -307,11 +307,12 @@ public final class AdminModule {
   }
 
   /**
-   * Starts the checks of sender domains, backups and files, and the ACME orders. The node must have
-   * joined its cluster.
+   * Starts the checks of sender domains, backups and files, the cleanup of the audit log, and the
+   * ACME orders. The node must have joined its cluster.
    */
   public void start() {
     domainMonitor.start(context.tasks());
+    audit.start(context.tasks());
     context.health().add("backup", backupHistory::check);
     context.health().add("written-files", this::checkWrittenFiles);
     context

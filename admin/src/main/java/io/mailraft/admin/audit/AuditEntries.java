@@ -12,6 +12,8 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.runtime.task.PeriodicTasks;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,15 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicated audit log. No call changes or deletes entries; {@link AuditRetention} limits their age
- * and number. Each entry is in the log of the node, too.
+ * Replicated audit log. No call changes or deletes entries. They are kept for a year, and {@link
+ * AuditRetention} limits their number. Each entry is in the log of the node, too.
  */
 public final class AuditEntries implements AuditLog {
   private static final Logger LOG = LoggerFactory.getLogger(AuditEntries.class);
   private static final Namespace<AuditEntry> NAMESPACE =
       Namespace.of("audit", AuditEntry.parser(), EntryBackup.BACKUP_INCLUDED);
 
-  /** Number of entries after which a node deletes old ones. */
+  private static final Duration KEPT = Duration.ofDays(365);
+  private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
+
+  /** Number of entries after which a node deletes those above the limits. */
   private static final int DELETION_INTERVAL = 200;
 
   private static final String APPLY_DOCUMENT = AuditedChange.words("ApplyDocument");
@@ -52,12 +57,30 @@ public final class AuditEntries implements AuditLog {
   private final Semaphore failuresWaiting = new Semaphore(FAILURES_WAITING_MAX);
 
   /**
+   * @param clock time of the cluster
    * @param node name of this node
    */
   public AuditEntries(KeyValueStore entries, InstantSource clock, String node) {
     this.entries = entries;
     this.clock = clock;
     this.node = node;
+  }
+
+  /** Starts the deletion of old entries. The node must have joined its cluster. */
+  public void start(PeriodicTasks tasks) {
+    tasks.every("audit-cleanup", CLEANUP_INTERVAL, CLEANUP_INTERVAL, this::deleteExpired);
+  }
+
+  private void deleteExpired() throws QueueException {
+    if (entries.leading()) {
+      String lastKept = keyPrefix(clock.millis() - KEPT.toMillis());
+      entries.deleteUnchanged(entries.all(NAMESPACE, lastKept).map(Row::deletion));
+    }
+  }
+
+  /** Returns the beginning of the keys of a time. The newest entries are the first ones. */
+  private static String keyPrefix(long timeMillis) {
+    return "%016x".formatted(Long.MAX_VALUE - timeMillis);
   }
 
   @Override
@@ -69,7 +92,7 @@ public final class AuditEntries implements AuditLog {
     Caller caller = call.caller();
     add(
         AuditEntry.newBuilder()
-            .setTimeMillis(call.time().toEpochMilli())
+            .setTimeMillis(clock.millis())
             .setAccount(caller.name())
             .setAddress(
                 caller.adminPort() ? "admin port of " + node : caller.address().getHostAddress())
@@ -131,28 +154,26 @@ public final class AuditEntries implements AuditLog {
   }
 
   private void write(AuditEntry entry) {
-    // Newest entries first. The random part distinguishes entries of the same millisecond.
+    // The random part distinguishes entries of the same millisecond.
     String key =
-        "%016x%08x"
-            .formatted(
-                Long.MAX_VALUE - entry.getTimeMillis(), ThreadLocalRandom.current().nextInt());
+        keyPrefix(entry.getTimeMillis()) + "%08x".formatted(ThreadLocalRandom.current().nextInt());
     try {
       var _ = entries.write(List.of(NAMESPACE.put(key, entry, 0)));
       if (added.getAndIncrement() % DELETION_INTERVAL == 0 && deleting.tryAcquire()) {
-        Thread.ofVirtual().name("audit-deletion").start(this::deleteOld);
+        Thread.ofVirtual().name("audit-deletion").start(this::deleteSurplus);
       }
     } catch (QueueException | RuntimeException e) {
       LOG.warn("audit log entry is only in the log of this node: {}", e.getMessage());
     }
   }
 
-  private void deleteOld() {
-    AuditRetention<EntryChange> retention = new AuditRetention<>(clock.millis());
+  private void deleteSurplus() {
+    AuditRetention<EntryChange> retention = new AuditRetention<>();
     try {
       entries.all(NAMESPACE, "").forEach(row -> retention.add(entry(row), row.deletion()));
       entries.deleteUnchanged(retention.surplus().stream());
     } catch (QueueException | RuntimeException e) {
-      LOG.debug("old entries of the audit log not deleted", e);
+      LOG.debug("surplus entries of the audit log not deleted", e);
     } finally {
       deleting.release();
     }

@@ -2,7 +2,6 @@ package io.mailraft.admin.audit;
 
 import com.google.protobuf.Message;
 import io.mailraft.admin.call.Caller;
-import java.time.Instant;
 import java.util.Optional;
 
 /** Log of all changes that are made with the admin API. */
@@ -12,14 +11,12 @@ public interface AuditLog {
   /**
    * Call of a method that changes something.
    *
-   * @param time time at which the method ended
    * @param method simple name of the method, like {@code ApplyDocument}
    * @param request request without secrets
    * @param response response without secrets, or the last one of a stream; empty if there was none
    * @param error why the method failed; empty if it succeeded
    */
   record Entry(
-      Instant time,
       Caller caller,
       String method,
       Message request,

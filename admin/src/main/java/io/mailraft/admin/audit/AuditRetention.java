@@ -9,15 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Selection of the entries that the audit log deletes. An account must not be able to remove its
- * earlier entries by making many calls. So each action of an account has a limit of its own, and
- * failed calls have another one. Above a limit, only the days with the most entries lose some, and
- * they keep their first and last entries.
+ * Selection of the entries that the audit log deletes because of their number. An account must not
+ * be able to remove its earlier entries by making many calls. So each action of an account has a
+ * limit of its own, and failed calls have another one. Above a limit, only the days with the most
+ * entries lose some, and they keep their first and last entries.
  *
  * @param <T> reference to a stored entry
  */
 final class AuditRetention<T> {
-  static final Duration KEPT = Duration.ofDays(365);
   static final int SUCCESSES_MAX = 2_000;
   static final int FAILURES_MAX = 200;
 
@@ -29,20 +28,10 @@ final class AuditRetention<T> {
   /** Entries that share a limit. */
   private record Group(String account, String action, boolean failed) {}
 
-  private final long nowMillis;
-  private final List<T> expired = new ArrayList<>();
   private final Map<Group, Map<Long, List<T>>> days = new HashMap<>();
-
-  AuditRetention(long nowMillis) {
-    this.nowMillis = nowMillis;
-  }
 
   /** Adds an entry. Entries must be added in the order of the log. */
   void add(AuditEntry entry, T reference) {
-    if (entry.getTimeMillis() < nowMillis - KEPT.toMillis()) {
-      expired.add(reference);
-      return;
-    }
     days.computeIfAbsent(
             new Group(entry.getAccount(), entry.getAction(), !entry.getError().isEmpty()),
             _ -> new HashMap<>())
@@ -52,7 +41,7 @@ final class AuditRetention<T> {
 
   /** Returns the entries to delete. */
   List<T> surplus() {
-    List<T> surplus = new ArrayList<>(expired);
+    List<T> surplus = new ArrayList<>();
     days.forEach(
         (group, byDay) -> {
           int kept = perDayMax(byDay.values(), group.failed() ? FAILURES_MAX : SUCCESSES_MAX);

@@ -32,9 +32,9 @@ import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.operation.Suspensions;
+import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.selection.QueueTally.By;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -308,7 +308,7 @@ final class ProblemFinder {
     boolean stopsMail =
         STOPPING_FAULTS.stream()
             .filter(cause -> cause.label().equals(fault.getCause()))
-.anyMatch(this::allHave);
+            .anyMatch(this::allHave);
     return problem(
             stopsMail ? CRITICAL : WARNING,
             "node-sick",

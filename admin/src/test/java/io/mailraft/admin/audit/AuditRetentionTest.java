@@ -33,7 +33,7 @@ final class AuditRetentionTest {
   }
 
   private Set<AuditEntry> kept() {
-    AuditRetention<AuditEntry> retention = new AuditRetention<>(NOW.toEpochMilli());
+    AuditRetention<AuditEntry> retention = new AuditRetention<>();
     log.reversed().forEach(entry -> retention.add(entry, entry));
     Set<AuditEntry> kept = new HashSet<>(log);
     retention.surplus().forEach(kept::remove);
@@ -56,12 +56,5 @@ final class AuditRetentionTest {
     assertThat(kept.contains(log.getLast())).isTrue();
     assertThat(kept.size())
         .isEqualTo(AuditRetention.SUCCESSES_MAX + AuditRetention.FAILURES_MAX + 1);
-  }
-
-  @Test
-  void entries_are_kept_for_a_year() {
-    var _ = add(1, 366, "cancel", "");
-    List<AuditEntry> recent = add(1, 364, "cancel", "");
-    assertThat(kept()).containsExactlyElementsOf(recent);
   }
 }

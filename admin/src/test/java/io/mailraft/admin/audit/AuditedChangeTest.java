@@ -33,7 +33,6 @@ import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.api.admin.Target;
 import java.net.InetAddress;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -51,7 +50,6 @@ class AuditedChangeTest {
   private static Optional<AuditedChange> audited(String method, Message request, Message response) {
     return AuditedChange.of(
         new AuditLog.Entry(
-            Instant.EPOCH,
             Caller.onAdminPort("ann", InetAddress.getLoopbackAddress()),
             method,
             request,

@@ -132,13 +132,14 @@ public final class TlsIdentity {
     boolean isAcme = source instanceof ListenerCertificate.Acme;
     loaded.ifPresent(
         current ->
-Expiry.ofChain(
+            Expiry.ofChain(
                     "The certificate " + (isAcme ? "from ACME" : source),
                     current.pair().certificateChain(),
                     "clients that verify certificates connect only while it is valid",
                     isAcme
                         ? "\"mailraft certificate renew\" orders it now, or shows why that fails"
-                        : "renew the certificate and replace its files; the node loads them without a restart").forEach(findings::add));
+                        : "renew the certificate and replace its files; the node loads them without a restart")
+                .forEach(findings::add));
   }
 
   /** Returns the context for SMTP sockets. */

@@ -350,11 +350,11 @@ class JoinTokensTest {
         };
     try (PeriodicTasks tasks = new PeriodicTasks()) {
       HostPort same = new HostPort("127.0.0.1", 7100);
-      new CertificateRenewal("n1", files, authority, key, same, () -> same, corrected)
-          .start(tasks);
+      new CertificateRenewal("n1", files, authority, key, same, () -> same, corrected).start(tasks);
       assertThat(firstRun.await(60, TimeUnit.SECONDS)).isTrue();
       now = before.plus(Duration.ofDays(31));
-      Await.until(TIMEOUT, "the renewal", () -> !PeerCertificates.open(files).certificate().equals(first));
+      Await.until(
+          TIMEOUT, "the renewal", () -> !PeerCertificates.open(files).certificate().equals(first));
     }
     certificates.reload();
     X509Certificate second = certificates.certificate();
