@@ -109,6 +109,9 @@ public final class AotTraining {
                     .withLauncher(launcher)
                     .withEnvironments(environments))) {
       SSLContext tls = addKeys(cluster);
+      if (nodes > 1) {
+        tolerateSlowNodes(cluster);
+      }
       cluster.startAll(TIMEOUT);
       awaitDkimKey(cluster.nodes().getFirst());
       if (commandCache.isPresent()) {
@@ -129,11 +132,9 @@ public final class AotTraining {
         }
       }
       // The JVM of n1 creates the cache when it exits.
-      for (NodeProcess node : cluster.nodes()) {
-        int status = node.stop(CACHE_TIMEOUT);
-        if (status != 0) {
-          throw new IOException(node.id() + " exited with status " + status);
-        }
+      int status = cluster.nodes().getFirst().stop(CACHE_TIMEOUT);
+      if (status != 0) {
+        throw new IOException("n1 exited with status " + status);
       }
       if (!Files.exists(newCache)) {
         throw new IOException("the JVM created no AOT cache: " + newCache);
@@ -142,6 +143,15 @@ public final class AotTraining {
     } finally {
       Files.deleteIfExists(newCache);
       Files.deleteIfExists(newCache.resolveSibling(newCache.getFileName() + ".config"));
+    }
+  }
+
+  /** On a busy machine, the pauses of a recording JVM exceed the default term of a lease. */
+  private static void tolerateSlowNodes(LocalCluster cluster) throws IOException {
+    for (NodeProcess node : cluster.nodes()) {
+      Files.writeString(
+          Files.createDirectories(node.configFile().resolveSibling("conf.d")).resolve("slow.yaml"),
+          "cluster: { electionTimeout: 5s, leaseTerm: 60s }");
     }
   }
 
