@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
 """Collects the licences of all bundled libraries.
 
-Usage: licences.py SBOM LIB SPDX_JAR OUTPUT
+Usage: licences.py SBOM LIB SPDX_JAR NOTICE OUTPUT
 Writes the list OUTPUT/THIRD-PARTY for the jars in the directory LIB, and the texts into OUTPUT/licences: the licence and notice files
-of each jar, and the standard texts from SPDX_JAR. Fails if a library has no text, no accepted licence, or no required copyright notice.
+of each jar, and the standard texts from SPDX_JAR. OUTPUT/NOTICE gets the file NOTICE of Mailraft and the notices of all libraries.
+Fails if a library has no text, no accepted licence, or no required copyright notice.
 """
 import json
 import pathlib
 import re
 import sys
+import textwrap
 import zipfile
 
 # Licences under which a library may be bundled. If a library offers several, the first one of this list is used.
@@ -43,6 +45,29 @@ HOLDERS = {
     "zstd-jni": "2015 Luben Karavelov",
 }
 
+# Projects that have a NOTICE file in their source code, but in none of their jars. The first value matches "group:name" of the jars.
+# Then follow the project, its copyright holder, and the other works that its NOTICE attributes, as far as they are in these jars.
+ATTRIBUTIONS = [
+    (r"com\.linecorp\.armeria:.*", "Armeria (https://armeria.dev)", "2015 LINE Corporation",
+     "Brave, Caffeine, completable-futures (Spotify), Eureka (Netflix), fastutil, Finagle and Twitter Commons (Twitter), gRPC and Guava "
+     "(Google), Helidon (Oracle), JCTools, json-minify (Kyle Simpson), Netty, OkHttp (Square), Reflections, RxJava, Spring Boot (Pivotal)"),
+    (r"io\.grpc:.*|.*:ratis-thirdparty-misc", "gRPC (https://grpc.io)", "2014 The gRPC Authors", "OkHttp (Square)"),
+    (r"io\.netty:.*|.*:ratis-thirdparty-misc", "Netty (https://netty.io)", "2014 The Netty Project",
+     "JSR-166 (its expert group, Doug Lea, Jason T. Greene), Base64 (Robert Harder), Webbit, SLF4J, Apache Harmony and Apache Commons Lang "
+     "(The Apache Software Foundation), jbzip2 (Matthew J. Francis), libdivsufsort (Yuta Mori), JCTools (Nitsan Wakart), jfastlz "
+     "(William Kinney), Protocol Buffers (Google), HPACK (Twitter, Cory Benfield, Tatsuhiro Tsujikawa)"),
+    (r"io\.perfmark:.*|.*:ratis-thirdparty-misc", "PerfMark (https://perfmark.io)", "2019 Google LLC", None),
+    (r"io\.prometheus:.*", "Prometheus client for Java (https://prometheus.io)", "2012-2015 The Prometheus Authors",
+     "software developed at Boxever Ltd. and at SoundCloud Ltd., and in the project Ocelli of Netflix Inc."),
+    (r".*:ratis-thirdparty-misc", "Dropwizard Metrics (https://metrics.dropwizard.io)", "Coda Hale and Yammer, Inc.",
+     "JSR-166 (its expert group, Doug Lea)"),
+    (r".*:jose4j", "jose4j (https://bitbucket.org/b_c/jose4j)", "2012-2015 Brian Campbell",
+     "Apache Commons Codec and Apache Santuario (The Apache Software Foundation), JSON.simple"),
+    (r".*:swagger-ui", "Swagger UI (https://swagger.io)", "SmartBear Software Inc.", None),
+    (r"org\.jetbrains\.kotlin:.*", "Kotlin (https://kotlinlang.org)", "JetBrains s.r.o. and the authors of Kotlin", None),
+    (r"software\.amazon\.cryptools:.*", "Amazon Corretto Crypto Provider and AWS-LC", "Amazon.com, Inc. or its affiliates", None),
+]
+
 PROTOBUF = ("Protocol Buffers", "BSD-3-Clause", "2008 Google Inc.")
 PUBLIC_SUFFIXES = ("the Public Suffix List (source: https://publicsuffix.org)", "MPL-2.0", None)
 ZSTANDARD = ("Zstandard", "BSD-3-Clause", "Meta Platforms, Inc. and affiliates")
@@ -59,6 +84,10 @@ EMBEDDED = {
     "jsr305": [("annotations of Java Concurrency in Practice", "CC-BY-2.5", "2005 Brian Goetz")],
     "mailraft-admin": [("htm", "Apache-2.0", None)],
     "mailraft-patched-ratis": [("ratis-server and ratis-grpc of Apache Ratis, changed by the patches in this jar", "Apache-2.0", None)],
+    "netty-codec-compression": [("jbzip2, libdivsufsort and jfastlz", "MIT", "Matthew J. Francis, Yuta Mori, William Kinney")],
+    "netty-codec-http": [("Webbit", "BSD-3-Clause", "Joe Walnes and contributors")],
+    "netty-codec-http2": [("code for HPACK", "MIT", "Cory Benfield, Tatsuhiro Tsujikawa")],
+    "netty-common": [("code of SLF4J", "MIT", "QOS.ch")],
     "prometheus-metrics-exposition-formats": [PROTOBUF],
     "ratis-thirdparty-misc": [PROTOBUF],
     "rhino": [("number conversion of V8", "BSD-3-Clause", "2010 the V8 project authors")],
@@ -75,11 +104,13 @@ EMBEDDED = {
 }
 
 LEGAL_FILE = re.compile(r"licen[cs]e|notice|copying", re.IGNORECASE)
+NOTICE_FILE = re.compile(r"NOTICE[^/]*$")
 LICENCE_FILE = re.compile(r"(licen[cs]e|copying)(\.txt|\.md)?", re.IGNORECASE)
 
 INTRODUCTION = """\
 Libraries in this package, with the licences under which they are distributed. The paths are relative to this directory.
-sbom.json has links to the source code of the libraries. The licences of the Java runtime are in runtime/legal of the program.
+NOTICE has their attribution notices, and sbom.json links to their source code.
+The licences of the Java runtime are in runtime/legal of the program.
 
 This product includes software developed by the OpenSSL Project for use in the OpenSSL Toolkit (http://www.openssl.org/),
 and cryptographic software written by Eric Young."""
@@ -152,15 +183,33 @@ def describe(jar, component, spdx, output):
     return lines + [f"  {path}" for path in files]
 
 
-def main(sbom_path, lib, spdx_path, output):
+def collect_notices(own_notice, bundled, output):
+    """Returns the text of the file NOTICE. Reads the notices of the jars from the stored files."""
+    sections = [own_notice.strip()]
+    for pattern, project, holder, works in ATTRIBUTIONS:
+        if any(re.fullmatch(pattern, f"{component.get('group')}:{component['name']}") for component in bundled):
+            contents = "\n" + textwrap.fill(f"Contains: {works}", 100, break_on_hyphens=False) if works else ""
+            sections.append(f"{project}\nCopyright {holder}{contents}")
+    jars_by_text = {}
+    for path in sorted((output / "licences").glob("*/**/*")):
+        if path.is_file() and NOTICE_FILE.match(path.name):
+            text = path.read_text(encoding="utf-8", errors="replace").strip()
+            jars_by_text.setdefault(text, []).append(path.relative_to(output).parts[1])
+    sections += [f"Notice in {', '.join(jars)}:\n\n{text}" for text, jars in jars_by_text.items()]
+    return f"\n\n{'=' * 100}\n".join(sections) + "\n"
+
+
+def main(sbom_path, lib, spdx_path, notice_path, output):
     sbom = json.loads(sbom_path.read_text(encoding="utf-8"))
     components = [sbom["metadata"]["component"], *sbom["components"]]
     entries = [INTRODUCTION]
+    bundled = []
     errors = []
     with zipfile.ZipFile(spdx_path) as spdx:
         for jar in sorted(lib.glob("*.jar"), key=lambda each: each.name.lower()):
             try:
                 component = find_component(jar, components)
+                bundled.append(component)
                 if component.get("group") != "io.mailraft" or component["name"] in EMBEDDED:
                     entries.append("\n".join(describe(jar, component, spdx, output)))
             except LicenceError as error:
@@ -168,9 +217,10 @@ def main(sbom_path, lib, spdx_path, output):
     if errors:
         sys.exit("\n".join(errors))
     store(output, "THIRD-PARTY", ("\n\n".join(entries) + "\n").encode())
+    store(output, "NOTICE", collect_notices(notice_path.read_text(encoding="utf-8"), bundled, output).encode())
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 5:
+    if len(sys.argv) != 6:
         sys.exit(__doc__)
     main(*map(pathlib.Path, sys.argv[1:]))

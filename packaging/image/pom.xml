@@ -14,6 +14,7 @@
   <name>Mailraft: image</name>
 
   <properties>
+    <image.arch>amd64</image.arch>
     <image.files>${project.build.directory}/files</image.files>
     <image.tar>${project.build.directory}/image.tar</image.tar>
     <image.time>2026-01-01T00:00:00Z</image.time>
@@ -29,6 +30,12 @@
         <configuration>
           <from>
             <image>scratch</image>
+            <platforms>
+              <platform>
+                <architecture>${image.arch}</architecture>
+                <os>linux</os>
+              </platform>
+            </platforms>
           </from>
           <to>
             <image>mailraft</image>
@@ -56,7 +63,7 @@
                 <mode>755</mode>
               </permission>
               <permission>
-                <file>/lib64/*</file>
+                <file>/lib*/ld-linux-*</file>
                 <mode>755</mode>
               </permission>
               <permission>
