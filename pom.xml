@@ -58,76 +58,77 @@
 
     <acme4j.version>4.0.0</acme4j.version>
     <angus-mail.version>2.0.5</angus-mail.version>
-    <archunit.version>1.4.1</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <armeria.version>1.36.0</armeria.version>
     <assertj.version>3.27.7</assertj.version>
     <axe-core.version>4.11.3</axe-core.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <caffeine.version>3.2.3</caffeine.version>
+    <caffeine.version>3.3.1</caffeine.version>
     <corretto-crypto-provider.version>2.5.0</corretto-crypto-provider.version>
-    <dnsjava.version>3.6.5</dnsjava.version>
+    <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.50.0</errorprone.version>
-    <fastcsv.version>4.1.0</fastcsv.version>
+    <fastcsv.version>4.4.0</fastcsv.version>
     <google-java-format.version>1.35.0</google-java-format.version>
-    <grpc.version>1.78.0</grpc.version>
-    <gson.version>2.12.1</gson.version>
-    <guava.version>33.5.0-jre</guava.version>
+    <!-- No newer grpc-okhttp resolves. -->
+    <grpc.version>1.84.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
     <j2objc-annotations.version>3.1</j2objc-annotations.version>
-    <java-diff-utils.version>4.12</java-diff-utils.version>
-    <jackson.version>2.21.9</jackson.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
+    <jackson.version>2.23.1</jackson.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jdkim.version>0.5</jdkim.version>
-    <commons-io.version>2.20.0</commons-io.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <jmustache.version>1.16</jmustache.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
-    <jspecify.version>1.0.0</jspecify.version>
-    <junit.version>6.0.3</junit.version>
-    <logback.version>1.5.38</logback.version>
-    <micrometer.version>1.16.7</micrometer.version>
-    <!-- The version that jDKIM uses. -->
-    <mime4j.version>0.8.12</mime4j.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <junit.version>6.1.3</junit.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <mime4j.version>0.8.16</mime4j.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus-jose-jwt.version>10.9.1</nimbus-jose-jwt.version>
-    <nimbus-oidc.version>11.39</nimbus-oidc.version>
+    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version>
     <!-- The last version before CVE-2026-22028. There is no WebJar of the versions with the fix. -->
     <preact.version>10.26.4</preact.version>
-    <protobuf.version>3.25.9</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <re2j.version>1.9</re2j.version>
-    <h2.version>2.4.240</h2.version>
-    <rhino.version>1.9.2</rhino.version>
-    <rocksdb.version>10.4.2</rocksdb.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <h2.version>2.6.260</h2.version>
+    <rhino.version>1.9.3</rhino.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>2.10</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <subethasmtp.version>7.2.2</subethasmtp.version>
-    <swagger-ui.version>5.32.15</swagger-ui.version>
+    <swagger-ui.version>5.36.0</swagger-ui.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
-    <!-- 1.5.7-28 needs 0.3 s for its first call, because it uses the foreign function API. -->
+    <!-- Later versions move to the foreign function API. The first compression of 1.6.0-3 takes 0.7 s instead of 0.01 s. -->
     <zstd-jni.version>1.5.7-18</zstd-jni.version>
 
+    <!-- The newest plugins that run on Maven 3.8, the version of Debian 12. -->
     <clean-plugin.version>3.5.0</clean-plugin.version>
-    <compiler-plugin.version>3.15.0</compiler-plugin.version>
+    <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <!-- packaging/build takes the standard texts of licences from this library. -->
-    <cyclonedx-core.version>9.0.5</cyclonedx-core.version>
-    <cyclonedx-plugin.version>2.9.1</cyclonedx-plugin.version>
-    <dependency-plugin.version>3.9.0</dependency-plugin.version>
-    <deploy-plugin.version>3.1.4</deploy-plugin.version>
-    <enforcer-plugin.version>3.6.2</enforcer-plugin.version>
+    <cyclonedx-core.version>12.2.0</cyclonedx-core.version>
+    <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
+    <dependency-plugin.version>3.11.0</dependency-plugin.version>
+    <deploy-plugin.version>3.2.0</deploy-plugin.version>
+    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
     <exec-plugin.version>3.6.4</exec-plugin.version>
-    <extra-enforcer-rules.version>1.11.0</extra-enforcer-rules.version>
-    <install-plugin.version>3.1.4</install-plugin.version>
-    <jar-plugin.version>3.5.0</jar-plugin.version>
+    <extra-enforcer-rules.version>1.12.1</extra-enforcer-rules.version>
+    <install-plugin.version>3.2.0</install-plugin.version>
+    <jar-plugin.version>3.5.1</jar-plugin.version>
     <jib-plugin.version>3.5.2</jib-plugin.version>
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
-    <resources-plugin.version>3.4.0</resources-plugin.version>
-    <site-plugin.version>3.21.0</site-plugin.version>
-    <surefire-plugin.version>3.5.4</surefire-plugin.version>
-    <toolchains-plugin.version>3.2.0</toolchains-plugin.version>
+    <resources-plugin.version>3.5.0</resources-plugin.version>
+    <site-plugin.version>3.22.0</site-plugin.version>
+    <surefire-plugin.version>3.6.1</surefire-plugin.version>
+    <toolchains-plugin.version>3.3.0</toolchains-plugin.version>
 
     <!-- Tiers of tests, separated by commas. CONTRIBUTING.md lists them. -->
     <tier>default</tier>
@@ -440,8 +441,6 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
-        <!-- 10.4.2 was published without native libraries in its main jar; this one carries those of Linux with glibc. -->
-        <classifier>linux64</classifier>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
@@ -567,6 +566,12 @@
       <dependency>
         <groupId>org.apache.james</groupId>
         <artifactId>apache-mime4j-core</artifactId>
+        <version>${mime4j.version}</version>
+      </dependency>
+      <!-- jDKIM brings this module: both in one version. -->
+      <dependency>
+        <groupId>org.apache.james</groupId>
+        <artifactId>apache-mime4j-dom</artifactId>
         <version>${mime4j.version}</version>
       </dependency>
       <dependency>

@@ -53,7 +53,6 @@
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
-      <classifier>linux64</classifier>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -55,6 +55,7 @@ public final class ConsoleText {
   }
 
   /** Returns a message as JSON, with all fields. */
+  @SuppressWarnings("deprecation")
   public static String json(MessageOrBuilder message) {
     try {
       return JsonFormat.printer().includingDefaultValueFields().print(message);
