@@ -302,7 +302,7 @@ receivers:
   private String zoneByRouteCommand(String account, String... headers) throws Exception {
     RouteRequest request =
         RouteRequest.newBuilder()
-            .setUser(account)
+            .setAccount(account)
             .addRecipients("ada@example.net")
             .addAllHeaders(List.of(headers))
             .build();
