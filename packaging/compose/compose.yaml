@@ -1,4 +1,4 @@
-# Three nodes of Mailraft and a test receiver on one machine: "docker compose up". No mail leaves the machine.
+# Three nodes of Mailraft and a test receiver on one machine: "./up", which also builds the image. No mail leaves the machine.
 name: mailraft
 
 x-node: &node
