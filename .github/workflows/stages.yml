@@ -4,6 +4,7 @@ on:
   workflow_call:
     inputs:
       list: { type: string, required: true }
+      packages: { type: string, default: "" }
 permissions:
   contents: read
 jobs:
@@ -13,7 +14,7 @@ jobs:
     outputs:
       stages: ${{ steps.list.outputs.stages }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - id: list
@@ -28,4 +29,5 @@ jobs:
         stage: ${{ fromJSON(needs.list.outputs.stages) }}
     uses: ./.github/workflows/run.yml
     with:
-      stages: ${{ matrix.stage }}
+      stage: ${{ matrix.stage }}
+      packages: ${{ inputs.packages }}
