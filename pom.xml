@@ -101,7 +101,7 @@
     <rhino.version>1.9.3</rhino.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snakeyaml-engine.version>2.10</snakeyaml-engine.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <subethasmtp.version>7.2.2</subethasmtp.version>
     <swagger-ui.version>5.36.0</swagger-ui.version>

@@ -5,6 +5,7 @@ import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
 import de.siegmar.fastcsv.reader.CsvRecordHandler;
+import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.csv.FormulaEscapes;
 import java.io.IOException;
@@ -93,8 +94,8 @@ public final class SuppressionCsvReader implements AutoCloseable {
     this.reader =
         CsvReader.builder()
             .maxBufferSize(FIELD_CHARS_MAX)
-            .allowExtraFields(true)
-            .allowMissingFields(true)
+            .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
+            .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
             .allowExtraCharsAfterClosingQuote(true)
             .build(
                 CsvRecordHandler.builder()

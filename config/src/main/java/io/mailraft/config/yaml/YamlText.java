@@ -136,6 +136,8 @@ public final class YamlText {
         .setLabel(label)
         .setBufferSize(text.length() + 1)
         .setCodePointLimit(TEXT_CHARS_MAX + 1)
+        // Our readers reject such keys, and name their line.
+        .setAllowNonScalarKeys(true)
         .build();
   }
 

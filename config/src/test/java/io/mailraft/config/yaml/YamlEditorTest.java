@@ -243,7 +243,7 @@ class YamlEditorTest {
 
   @Test
   void a_change_that_does_not_fit_the_text_is_refused() throws Exception {
-    YamlEditor editor = editor("a: 1\nb: [x]\nc: |\n  no line end");
+    YamlEditor editor = editor("a: 1\nb: [x]\nc: |+\n  x\n\n");
 
     assertThatThrownBy(() -> editor.set(path("a/b"), 1))
         .hasMessage("test.yaml: a: expected keys and values");
@@ -251,7 +251,7 @@ class YamlEditorTest {
         .hasMessage("test.yaml: b: the list has no entry 1");
     assertThatThrownBy(() -> editor.append(path("a"), 1))
         .hasMessage("test.yaml: a: expected a list");
-    // A line after it would add a line end to the value of c.
+    // A new key would take the empty line from the value of c.
     assertThatThrownBy(() -> editor.set(path("d"), 1)).hasMessageContaining("edit the text");
     assertThatThrownBy(() -> editor("a: &x 1\nb: *x\n")).hasMessageContaining("anchors");
     assertThatThrownBy(() -> editor("a: 1\na: 2\n")).hasMessageContaining("test.yaml:2:");

@@ -55,10 +55,9 @@ public final class ConsoleText {
   }
 
   /** Returns a message as JSON, with all fields. */
-  @SuppressWarnings("deprecation")
   public static String json(MessageOrBuilder message) {
     try {
-      return JsonFormat.printer().includingDefaultValueFields().print(message);
+      return JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(message);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalArgumentException("message without a JSON form", e);
     }
