@@ -113,8 +113,30 @@ class Host:
         return True
 
 
-class Internet(asyncio.DatagramProtocol):
-    """Domains and hosts, and what they have seen. The counters are by kind of receiver."""
+class NameServer(asyncio.DatagramProtocol):
+    """Answers over UDP from a dictionary of names. Each has a dictionary of types, with a list of the data of their records."""
+
+    def __init__(self, records):
+        self.records, self.transport = records, None
+
+    def connection_made(self, transport):
+        self.transport = transport
+
+    def datagram_received(self, data, addr):
+        labels, at = [], 12
+        while data[at]:
+            labels.append(data[at + 1:at + 1 + data[at]].decode().lower())
+            at += 1 + data[at]
+        asked, = struct.unpack_from('!H', data, at + 1)
+        known = self.records.get('.'.join(labels))
+        records = (known or {}).get(asked, [])
+        answer = data[:2] + struct.pack('!5H', 0x8180 if known else 0x8183, 1, len(records), 0, 0) + data[12:at + 5]
+        answer += b''.join(struct.pack('!3HIH', 0xc00c, asked, 1, 3600, len(record)) + record for record in records)
+        asyncio.get_running_loop().call_later(DNS_SECONDS, lambda: self.transport.is_closing() or self.transport.sendto(answer, addr))
+
+
+class Internet:
+    """Domains and hosts, and what they have seen. The counters are by kind of receiver. Greylisting follows the time of day."""
 
     def __init__(self, seed, certificate):
         self.random = random.Random(seed)
@@ -125,7 +147,6 @@ class Internet(asyncio.DatagramProtocol):
         self.open = self.peak = 0
         self.domains = collections.defaultdict(list)
         self.numbers = collections.defaultdict(itertools.count(1).__next__)
-        self.transport = None
 
     def recipients(self, count, kinds=KINDS):
         """Returns new recipients. In a long tail, a quarter of them shares the domain of an earlier one."""
@@ -157,22 +178,13 @@ class Internet(asyncio.DatagramProtocol):
             self.records[f'old.{domain}'] = {A: [DEAD[index].packed]}
         return domain
 
-    async def start(self, smtp, dns):
+    async def start(self, smtp, *name_servers):
         """Serves on copies of the sockets. Returns the objects that the caller must close."""
-        self.transport, _ = await asyncio.get_running_loop().create_datagram_endpoint(lambda: self, sock=dns.dup())
-        return self.transport, await asyncio.start_server(self.serve, sock=smtp.dup(), backlog=4096)
-
-    def datagram_received(self, data, addr):
-        labels, at = [], 12
-        while data[at]:
-            labels.append(data[at + 1:at + 1 + data[at]].decode().lower())
-            at += 1 + data[at]
-        asked, = struct.unpack_from('!H', data, at + 1)
-        known = self.records.get('.'.join(labels))
-        records = (known or {}).get(asked, [])
-        answer = data[:2] + struct.pack('!5H', 0x8180 if known else 0x8183, 1, len(records), 0, 0) + data[12:at + 5]
-        answer += b''.join(struct.pack('!3HIH', 0xc00c, asked, 1, 3600, len(record)) + record for record in records)
-        asyncio.get_running_loop().call_later(DNS_SECONDS, lambda: self.transport.is_closing() or self.transport.sendto(answer, addr))
+        servers = [await asyncio.start_server(self.serve, sock=smtp.dup(), backlog=4096)]
+        for each in name_servers:
+            transport, _ = await asyncio.get_running_loop().create_datagram_endpoint(lambda: NameServer(self.records), sock=each.dup())
+            servers.append(transport)
+        return servers
 
     async def serve(self, reader, writer):
         host = self.hosts[writer.get_extra_info('sockname')[0]]
@@ -200,10 +212,23 @@ class Internet(asyncio.DatagramProtocol):
         async def reply(text, seconds=0.0):
             await asyncio.sleep(ROUND_TRIP_SECONDS + seconds)
             writer.write(f'{text}\r\n'.encode())
+
+        def flush():
+            writer.write(''.join(f'{each}\r\n' for each in pending).encode())
+            pending.clear()
         await reply('220 mx.example ESMTP', host.kind.greeting_seconds)
-        # All relays use PIPELINING, so the replies to an envelope take one round trip.
-        pending, recipients, offers, is_used = [], [], '250-STARTTLS\r\n', False
-        while line := (await reader.readline()).decode():
+        # All relays use PIPELINING, so the replies to an envelope take one round trip. A probe sends no DATA, and gets them later.
+        pending, recipients, offers, is_used, timer = [], [], '250-STARTTLS\r\n', False, None
+        while True:
+            if pending:
+                timer = asyncio.get_running_loop().call_later(ROUND_TRIP_SECONDS, flush)
+            try:
+                line = (await reader.readline()).decode()
+            finally:
+                if timer:
+                    timer.cancel()
+            if not line:
+                return
             verb = line[:4].upper()
             if verb == 'EHLO':
                 await reply(f'250-mx.example\r\n{offers}250-8BITMIME\r\n250 PIPELINING')
@@ -221,20 +246,25 @@ class Internet(asyncio.DatagramProtocol):
                 recipients += [] if refusal else [recipient]
             elif verb == 'DATA':
                 await reply('\r\n'.join([*pending, '354 Go' if recipients else '554 5.5.1 No valid recipients']))
+                pending.clear()
                 if recipients:
-                    await reader.readuntil(b'\r\n.\r\n')
+                    content = await reader.readuntil(b'\r\n.\r\n')
                     await reply('250 2.0.0 Ok', host.kind.dot_seconds)
                     self.messages[host.kind.name] += 1
                     for recipient in recipients:
-                        self.arrivals.setdefault(recipient, time.monotonic())
+                        self.store(recipient, content)
             elif verb == 'QUIT':
                 writer.write(b'221 2.0.0 Bye\r\n')
                 return
             else:
                 await reply('250 2.0.0 Ok')
 
+    def store(self, recipient, _content):
+        """Called for each recipient of an accepted message, with the bytes after DATA."""
+        self.arrivals.setdefault(recipient, time.monotonic())
+
     def refusal(self, host, recipient):
-        now = time.monotonic()
+        now = time.time()
         if host.kind.fault == 'greylisting' and now - self.greylist.setdefault(recipient, now) < GREYLIST_SECONDS:
             return f'450 4.2.0 Greylisted for {GREYLIST_SECONDS} seconds'
         if not host.admits_message():
@@ -245,4 +275,8 @@ class Internet(asyncio.DatagramProtocol):
 
 def exchange(preference, name):
     """Returns the data of an MX record."""
-    return struct.pack('!H', preference) + b''.join(bytes([len(label)]) + label.encode() for label in name.split('.')) + b'\0'
+    return struct.pack('!H', preference) + wire_name(name)
+
+
+def wire_name(name):
+    return b''.join(bytes([len(label)]) + label.encode() for label in name.split('.')) + b'\0'
