@@ -1,0 +1,120 @@
+"""What the test has seen, and the judgements about it. Each check returns its findings as sentences."""
+import dataclasses
+import math
+from collections.abc import Callable
+
+STANDSTILL_SECONDS = 60
+# Time after the end of a fault in which status can still name it.
+RECOVERY_SECONDS = 60
+# Bytes by which a data directory can differ without growth, because RocksDB and the Raft log reserve space in large steps.
+DISK_NOISE_BYTES = 8 << 20
+
+
+@dataclasses.dataclass
+class Message:
+    recipient: str
+    domain: str  # of the sender
+    kind: str  # of the receiver in the model
+    expected: str  # type of its last event
+    submitted: float  # Unix seconds
+    ended: float = math.inf
+    id: str = ''  # only for mail by HTTP
+    doubtful_submissions: int = 0
+    interruptions: int = 0  # power failures while it was open
+    arrivals: list = dataclasses.field(default_factory=list)  # for each, whether text and signature were right
+    ends: dict = dataclasses.field(default_factory=dict)  # types of its last events, by their ids
+
+
+@dataclasses.dataclass
+class Fault:
+    """Something that the test has broken. Times are monotonic seconds."""
+    name: str
+    names_cause: Callable[[dict], bool]  # whether a problem of status tells an operator what is wrong
+    is_effect: Callable[[dict], bool]  # whether a problem is true because of the fault
+    refuses_clients: bool
+    start: float
+    end: float = math.inf
+
+    def covers(self, moment):
+        return self.start <= moment <= self.end + RECOVERY_SECONDS
+
+
+@dataclasses.dataclass
+class Status:
+    """One call of "mailraft status"."""
+    moment: float  # monotonic seconds
+    day: int
+    node: str
+    exit_status: int
+    problems: list
+    standstill_seconds: float
+    refusing_kinds: set  # kinds of receivers that refuse mail by their nature, and have had mail lately
+
+
+@dataclasses.dataclass
+class Refusal:
+    """An error that a client has got."""
+    moment: float
+    text: str
+
+
+def is_prompt(kind):
+    """Returns whether receivers of this kind accept any amount of mail at the first attempt, and within seconds."""
+    return not refuses(kind) and not kind.fault and kind.needed_seconds < 3
+
+
+def refuses(kind):
+    return kind.fault in ('greylisting', 'dead') or kind.per_second_max > 0 or kind.connections_max < 50
+
+
+def expected_end(kind):
+    return {'dead': 'expired', 'no domain': 'bounced'}.get(kind.fault, 'delivered')
+
+
+def describe(problem):
+    return f'{problem["severity"]} {problem["kind"]}: {problem["text"]} ({problem.get("cause", "")})'
+
+
+def of_status(status, faults):
+    """A standstill of more than a minute needs its cause, and each problem needs a reason."""
+    present = [each for each in faults if each.covers(status.moment)]
+    if status.standstill_seconds > STANDSTILL_SECONDS:
+        # Mail can still stand when its fault is long over.
+        causes = [each for each in faults if each.start <= status.moment and each.end + RECOVERY_SECONDS >= status.moment - status.standstill_seconds]
+        if not any(fault.names_cause(problem) for fault in causes for problem in status.problems):
+            yield f'mail stands still, and status does not name the cause ({", ".join(each.name for each in causes) or "no fault"})'
+        present = causes + present
+    for problem in status.problems:
+        is_about_refusals = problem['kind'] in ('receiver-refuses', 'automatic-action') and any(
+            problem.get('receiver', '').endswith(f'.{kind}.example') or problem.get('receiver') == f'{kind}.example' for kind in status.refusing_kinds)
+        if not is_about_refusals and not any(each.names_cause(problem) or each.is_effect(problem) for each in present):
+            yield f'status names a false problem: {describe(problem)}'
+    if status.exit_status != 0 and not present:
+        yield f'status exits with {status.exit_status}, although nothing is broken'
+
+
+def of_refusals(refusals, faults):
+    for each in refusals:
+        if not any(fault.refuses_clients and fault.covers(each.moment) for fault in faults):
+            yield f'a client got an error, although all nodes ran: {each.text}'
+
+
+def of_messages(messages):
+    """Each message has ended once, as its receiver deserves, and has arrived intact if it is reported as delivered."""
+    for each in messages:
+        ends, copies = list(each.ends.values()), 1 + each.doubtful_submissions
+        if not 1 <= len(ends) <= copies or set(ends) != {each.expected}:
+            yield f'the mail to {each.recipient} should end as {each.expected}, but its events are {ends}'
+        if not all(each.arrivals):
+            yield f'the mail to {each.recipient} has arrived changed, or without a valid signature'
+        delivered = ends.count('delivered')
+        if not delivered <= len(each.arrivals) <= delivered * (1 + each.interruptions):
+            yield f'the mail to {each.recipient} has arrived {len(each.arrivals)} times, but its events are {ends}'
+
+
+def of_disk(node, sizes):
+    """The last quarter of the sizes, which were measured at quiet times, is hardly above the second quarter."""
+    quarter = len(sizes) // 4
+    earlier, later = max(sizes[quarter:2 * quarter]), max(sizes[-quarter:])
+    if later > earlier * 1.1 + DISK_NOISE_BYTES:
+        yield f'the data directory of {node} has grown from {earlier >> 20} to {later >> 20} MiB'

@@ -1,0 +1,52 @@
+"""Each check accepts a good record, and finds each seeded error in it."""
+import dataclasses
+import unittest
+
+import checks
+
+NO_DNS = {'severity': 'critical', 'kind': 'node-sick', 'text': 'no-dns'}
+WEBHOOK = {'severity': 'warning', 'kind': 'webhook', 'text': 'late'}
+DEAD = {'severity': 'warning', 'kind': 'receiver-refuses', 'text': 'silent', 'receiver': 'mx.d1.dead.example'}
+FAULT = checks.Fault('no name server', lambda problem: problem == NO_DNS, lambda problem: problem == WEBHOOK, False, 100, 200)
+MESSAGE = checks.Message('a@example.net', 'shop.example', 'large', 'delivered', 0, arrivals=[True], ends={'1': 'delivered'})
+
+
+def status(moment, problems, standstill=0, exit_status=0, kinds=()):
+    return list(checks.of_status(checks.Status(moment, 0, 'n1', exit_status, problems, standstill, set(kinds)), [FAULT]))
+
+
+def message(**changes):
+    return list(checks.of_messages([dataclasses.replace(MESSAGE, **changes)]))
+
+
+class ChecksTest(unittest.TestCase):
+    def test_a_standstill_needs_its_cause(self):
+        self.assertFalse(status(170, [NO_DNS, WEBHOOK], standstill=70, exit_status=1))
+        self.assertFalse(status(150, [], standstill=50))
+        self.assertTrue(status(170, [WEBHOOK], standstill=70))
+        self.assertTrue(status(300, [], standstill=200))
+        self.assertTrue(status(900, [DEAD], standstill=70, kinds=['dead']))
+
+    def test_a_problem_needs_a_reason(self):
+        self.assertFalse(status(250, [NO_DNS]))
+        self.assertFalse(status(50, [DEAD], kinds=['dead']))
+        self.assertTrue(status(50, [NO_DNS]))
+        self.assertTrue(status(270, [NO_DNS]))
+        self.assertTrue(status(150, [DEAD], kinds=['rate']))
+        self.assertTrue(status(50, [], exit_status=1))
+
+    def test_clients_get_errors_only_while_a_node_is_missing(self):
+        self.assertTrue(list(checks.of_refusals([checks.Refusal(150, '503')], [FAULT])))
+        self.assertFalse(list(checks.of_refusals([checks.Refusal(150, '503')], [dataclasses.replace(FAULT, refuses_clients=True)])))
+
+    def test_each_message_ends_once_and_arrives_intact(self):
+        self.assertFalse(message())
+        self.assertFalse(message(arrivals=[True, True], interruptions=1))
+        self.assertFalse(message(arrivals=[True, True], ends={'1': 'delivered', '2': 'delivered'}, doubtful_submissions=1))
+        for changes in ({'arrivals': []}, {'arrivals': [False]}, {'arrivals': [True, True]}, {'ends': {}}, {'ends': {'1': 'bounced'}, 'arrivals': []},
+                        {'ends': {'1': 'delivered', '2': 'delivered'}, 'arrivals': [True, True]}, {'expected': 'expired', 'ends': {'1': 'expired'}}):
+            self.assertTrue(message(**changes), changes)
+
+    def test_steady_growth_of_the_disk_is_found(self):
+        self.assertFalse(list(checks.of_disk('n1', [1 << 20] * 4 + [20 << 20, 22 << 20] * 6)))
+        self.assertTrue(list(checks.of_disk('n1', [(20 + 2 * step) << 20 for step in range(16)])))
