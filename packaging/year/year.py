@@ -38,9 +38,9 @@ PROMPT_KINDS = [kind for kind in internet_model.KINDS if checks.is_prompt(kind)]
 REFUSING_KINDS = {kind.name for kind in internet_model.KINDS if checks.refuses(kind)}
 RECORD = re.compile(r'(?:missing|differs) +(A|PTR|TXT) +(\S+) +(.*\S)')
 WEBHOOK = f'''webhooks:
-  allowedNetworks: [{surroundings.ROUTER}/32]
   endpoints:
-    ledger: {{ url: "http://app.example.com:{customers.WEBHOOK_PORT}/", secret: ledger, events: [delivered, bounced, expired, cancelled, suppressed] }}
+    ledger: {{ url: "http://app.example.com:{customers.WEBHOOK_PORT}/", secret: ledger, allowedNetworks: [{surroundings.ROUTER}/32],
+              events: [delivered, bounced, expired, cancelled, suppressed] }}
 '''
 
 
