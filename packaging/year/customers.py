@@ -17,7 +17,8 @@ import checks
 import surroundings
 
 WEBHOOK_PORT = 8000
-TIMEOUT_SECONDS = 90
+# Less than a standstill: a client of a dead node gets no answer at all.
+TIMEOUT_SECONDS = 30
 # A client that no node has served for this time gives up, which ends the test.
 PATIENCE_SECONDS = 900
 SESSIONS = 6

@@ -36,6 +36,7 @@ SHORT_JUMP_SECONDS = 20 * 60
 LIVING_KINDS = [kind for kind in internet_model.KINDS if kind.fault != 'dead']
 PROMPT_KINDS = [kind for kind in internet_model.KINDS if checks.is_prompt(kind)]
 REFUSING_KINDS = {kind.name for kind in internet_model.KINDS if checks.refuses(kind)}
+SLOW_KINDS = {kind.name for kind in internet_model.KINDS if kind.is_counted and not checks.refuses(kind) and not checks.is_prompt(kind)}
 RECORD = re.compile(r'(?:missing|differs) +(A|PTR|TXT) +(\S+) +(.*\S)')
 WEBHOOK = f'''webhooks:
   endpoints:
@@ -46,6 +47,11 @@ WEBHOOK = f'''webhooks:
 
 def of_kind(*kinds):
     return lambda problem: problem['kind'] in kinds
+
+
+def mentions(*texts):
+    """Returns a test for problems about mail that have one of the texts in their cause or remedy."""
+    return lambda problem: problem['kind'] != 'webhook' and any(each in problem.get('cause', '') + problem.get('remedy', '') for each in texts)
 
 
 def of_nodes(*nodes):
@@ -175,6 +181,11 @@ class Year:
     def await_mail(self):
         self.watch(lambda: self.is_accepted() and not self.ledger.waiting(), 'the mail for prompt receivers arrives')
 
+    def await_campaign(self):
+        """Also waits for slow receivers. After a jump, their first attempts would seem to have lasted for a day."""
+        self.await_mail()
+        self.watch(lambda: not any(each.kind in SLOW_KINDS for each in self.ledger.open_messages()), 'the mail for slow receivers arrives')
+
     def await_health(self):
         """Waits until status has exited with 0 on each machine in turn."""
         good = set()
@@ -216,6 +227,7 @@ class Year:
         if self.clock.day >= self.campaign_day + CAMPAIGN_DAYS:
             self.measure_disks()
             self.campaign()
+            self.await_campaign()
         self.back_up()
         self.await_mail()
         self.watch_for(end - time.monotonic())
@@ -244,7 +256,7 @@ class Year:
     def dead_receivers(self):
         self.say('a campaign that includes dead receivers; the days pass in short jumps, until their mail has expired')
         self.campaign(internet_model.KINDS)
-        self.await_mail()
+        self.await_campaign()
         end = time.time() + 7 * DAY
         while self.ledger.open_messages() and time.time() < end:
             self.clock.jump(SHORT_JUMP_SECONDS)
@@ -262,7 +274,7 @@ class Year:
                 self.receipts()
                 machine.boot()
                 self.await_health()
-            self.await_mail()
+            self.await_campaign()
 
     def cut_power(self, machines):
         interrupted = self.ledger.open_messages()
@@ -275,7 +287,8 @@ class Year:
         nodes = [each.node for each in self.machines]
         self.campaign()
         self.watch(lambda: self.ledger.waiting() < CAMPAIGN_RECIPIENTS // 2, 'the campaign is under way')
-        with self.fault('the power fails during a campaign; after three days, one machine returns first', of_kind('no-majority'), of_nodes(*nodes), True):
+        with self.fault('the power fails during a campaign; after three days, one machine returns first', of_kind('no-majority', 'node-down'),
+                        of_nodes(*nodes), True):
             self.cut_power(self.machines)
             self.clock.jump(3 * DAY)
             self.machines[1].boot()
@@ -284,12 +297,12 @@ class Year:
             self.machines[0].boot()
             self.machines[2].boot()
             self.await_health()
-        self.await_mail()
+        self.await_campaign()
 
     def first_name_server_fails(self):
         with self.fault('the first name server fails for five days'), surroundings.dropped(f'ip daddr {surroundings.NAME_SERVERS[0]}'):
             self.campaign()
-            self.await_mail()
+            self.await_campaign()
             for _ in range(5):
                 self.ordinary_day()
 
@@ -302,20 +315,18 @@ class Year:
         self.await_mail()
 
     def both_name_servers_fail(self):
-        self.outage('both name servers fail', 'th dport 53', lambda problem: 'no-dns' in problem['text'], of_kind('webhook'))
+        self.outage('both name servers fail', 'th dport 53', mentions('name server', 'DNS lookup'), of_kind('webhook', 'standstill'))
 
     def port_25_is_blocked(self):
-        self.outage('the hoster blocks port 25', 'tcp dport 25', lambda problem: 'port 25' in checks.describe(problem) + problem.get('remedy', ''),
-                    of_kind('receiver-refuses'))
+        self.outage('the hoster blocks port 25', 'tcp dport 25', mentions('port 25'), of_kind('receiver-refuses'))
 
     def machine_is_replaced(self):
         lost = self.machines[2]
-        # The new node can get any of these names.
-        with self.fault(f'{lost.name} dies during a campaign, and is replaced after three days', is_effect=of_nodes('n3', 'n4'), refuses_clients=True):
+        with self.fault(f'{lost.name} dies during a campaign, and is replaced after three days', is_effect=of_nodes(lost.node, 'n4'), refuses_clients=True):
             self.campaign()
             self.watch(lambda: self.ledger.waiting() < CAMPAIGN_RECIPIENTS // 2, 'the campaign is under way')
             self.cut_power([lost])
-            self.await_mail()
+            self.await_campaign()
             for _ in range(3):
                 self.ordinary_day()
             machine = self.new_machine('machine4', lost.number)
@@ -331,7 +342,7 @@ class Year:
                   0.36: self.both_name_servers_fail, 0.44: self.weekend_without_power, 0.56: self.port_25_is_blocked,
                   0.64: self.machine_is_replaced, 0.82: self.holidays}
         self.campaign()
-        self.await_mail()
+        self.await_campaign()
         for part, event in events.items():
             if not self.options.only or event.__name__ in self.options.only:
                 while self.clock.day < part * self.options.days:
