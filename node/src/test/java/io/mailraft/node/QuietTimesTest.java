@@ -83,6 +83,33 @@ class QuietTimesTest {
   }
 
   @Test
+  void mail_that_fails_once_at_each_of_many_receivers_is_a_standstill() throws Exception {
+    try (TestNode node = builder().start(LATE_RETRY + "zones: { default: {} }\n")) {
+      for (int i = 0; i < 5; i++) {
+        node.dns().servfail("d" + i + ".example.net");
+        var _ = defer(node, "d" + i + ".example.net", 1);
+      }
+      assertThat(node.problems()).isEmpty();
+
+      ahead = Duration.ofMinutes(1);
+      node.awaitProblem("warning standstill: Mail of zone default stands still");
+      assertThat(node.problems()).singleElement().asString().contains("SERVFAIL");
+    }
+  }
+
+  @Test
+  void a_standstill_of_queued_mail_names_the_limit_that_it_waits_for() throws Exception {
+    try (TestNode node = builder().start("receivers: { example.net: { rate: 1/day } }\n")) {
+      for (int i = 0; i < 7; i++) {
+        node.smtp().submit("ann@example.com", "", "r" + i + "@example.net", "Subject: s\r\n\r\n");
+      }
+      ahead = Duration.ofMinutes(1);
+      node.awaitProblem("warning standstill: Mail of zone default stands still");
+      node.awaitProblem("1/day");
+    }
+  }
+
+  @Test
   void i17_entries_of_the_audit_log_are_deleted_after_a_year() throws Exception {
     try (TestNode node = builder().start()) {
       node.setSecret("old", "value");

@@ -47,18 +47,26 @@ public final class NodeQuestions {
 
   /** Returns the sites to which the nodes deliver mail of a zone; empty for all zones. */
   public Answers sites(String zone) {
-    return ask(
-        NodeQuestion.newBuilder().setSites(SitesQuestion.newBuilder().setZone(zone)).build());
+    return sites(zone, TIMEOUT);
+  }
+
+  /** Like {@link #sites(String)}, with another time for the answers. */
+  public Answers sites(String zone, Duration timeout) {
+    NodeQuestion question =
+        NodeQuestion.newBuilder().setSites(SitesQuestion.newBuilder().setZone(zone)).build();
+    return ask(Maps.toMap(liveNodes(), _ -> question), timeout);
+  }
+
+  private List<String> liveNodes() {
+    return queue.cluster().nodes().values().stream()
+        .filter(NodeRecord::live)
+        .map(NodeRecord::name)
+        .toList();
   }
 
   /** Asks all live nodes, and waits for the answers. */
   public Answers ask(NodeQuestion question) {
-    return ask(
-        queue.cluster().nodes().values().stream()
-            .filter(NodeRecord::live)
-            .map(NodeRecord::name)
-            .toList(),
-        question);
+    return ask(liveNodes(), question);
   }
 
   /** Asks some nodes, and waits for the answers. */

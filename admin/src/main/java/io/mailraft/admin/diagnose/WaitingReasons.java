@@ -68,6 +68,16 @@ public final class WaitingReasons {
   }
 
   /**
+   * Asks what a queued, active or held delivery waits for. The result is empty after the timeout.
+   */
+  public CompletableFuture<Optional<WaitReason>> of(DeliveryId delivery, Duration timeout) {
+    return answers
+        .get(delivery)
+        .copy()
+        .completeOnTimeout(Optional.empty(), timeout.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /**
    * Sets the reasons of rows.
    *
    * @param groups deliveries by the name of their row
@@ -84,13 +94,7 @@ public final class WaitingReasons {
                     .setReason(
                         WaitReason.newBuilder().setPhase(phase(part)).setDetail(part.reply()));
                 if (part.state() != State.DEFERRED && asked.size() < ASKED_MAX) {
-                  asked.put(
-                      row,
-                      answers
-                          .get(part.example())
-                          .copy()
-                          .completeOnTimeout(
-                              Optional.empty(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+                  asked.put(row, of(part.example(), TIMEOUT));
                 }
               });
     }

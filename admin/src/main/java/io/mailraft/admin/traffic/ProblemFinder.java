@@ -72,6 +72,7 @@ final class ProblemFinder {
           "node-sick",
           "node-not-ready",
           "zone-unserved",
+          "standstill",
           "bounce-rate",
           "complaint-rate",
           "source-blocked",
@@ -99,7 +100,11 @@ final class ProblemFinder {
   /** Further wait if there is no recent scan, because only a scan shows some problems. */
   private static final Duration FIRST_COUNT_TIMEOUT = Duration.ofSeconds(1);
 
+  /** A node that is only busy can need more than a second. */
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(4);
+
   private final QueueAdministration queue;
+  private final Standstills standstills;
   private final NodeQuestions nodes;
   private final SiteList sites;
   private final WebhookControl webhooks;
@@ -120,6 +125,7 @@ final class ProblemFinder {
       Function<NodeQuestions.Answers, List<Problem>> health,
       InstantSource clock) {
     this.queue = queue;
+    this.standstills = new Standstills(queue);
     this.nodes = nodes;
     this.sites = sites;
     this.webhooks = webhooks;
@@ -130,7 +136,7 @@ final class ProblemFinder {
 
   /** Returns the problems, the most harmful ones first. */
   ListProblemsResponse find() throws InterruptedException {
-    NodeQuestions.Answers answers = nodes.sites("");
+    NodeQuestions.Answers answers = nodes.sites("", ANSWER_TIMEOUT);
     Optional<QueueTally> tally = tally();
     List<Problem> problems = new ArrayList<>();
     addGroups(problems);
@@ -145,6 +151,7 @@ final class ProblemFinder {
     problems.addAll(RateProblems.find(queue, clock.instant()));
     addSenders(tally, problems);
     addSuspensions(tally, problems);
+    tally.ifPresent(counted -> problems.addAll(standstills.find(counted, problems)));
     addDomains(problems);
     addWebhooks(problems);
     problems.addAll(health.apply(answers));
@@ -276,7 +283,7 @@ final class ProblemFinder {
                     WARNING,
                     "node-not-ready",
                     "Node " + node + " does not answer",
-                    "no answer within a second",
+                    "no answer within " + ANSWER_TIMEOUT.toSeconds() + " s",
                     "check the node and its network")
                 .setNode(node)
                 .build());

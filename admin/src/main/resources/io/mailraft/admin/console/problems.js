@@ -114,6 +114,7 @@ function Remedies({ problem }) {
       // Only the card of a suspension resumes the account.
       return [(problem.action === "suspend" || !isSuspended("account", account)) && suspension("account", account), end];
     case "signing-failed":
+    case "standstill":
       return operation("retry", "Retry mail");
     case "zone-unserved":
     case "warm-up":

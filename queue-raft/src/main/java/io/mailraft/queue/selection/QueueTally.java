@@ -4,10 +4,12 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
+import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.StoredTexts;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -33,6 +35,7 @@ public final class QueueTally {
 
   private final long nowMillis;
   private final Map<By, Map<Key, Group>> views = new EnumMap<>(By.class);
+  private final Map<String, Backlog> backlogs = new HashMap<>();
 
   /** Property by which deliveries are grouped. */
   public enum By {
@@ -228,6 +231,14 @@ public final class QueueTally {
     long accepted = row.message().getStampMillis();
     int age = age(nowMillis - accepted);
     String zone = delivery.getZone();
+    if (state != State.HELD) {
+      backlogs
+          .computeIfAbsent(zone, _ -> new Backlog(nowMillis))
+          .add(
+              row.id(),
+              delivery,
+              Math.max(accepted, DeliveryAge.sendAtMillis(delivery, row.message().getEnvelope())));
+    }
     for (By by : By.values()) {
       String name =
           switch (by) {
@@ -290,6 +301,11 @@ public final class QueueTally {
               }
             });
     return groups;
+  }
+
+  /** Returns the backlog of each zone that has open deliveries which are not held. */
+  public Map<String, Backlog> backlogs() {
+    return Collections.unmodifiableMap(backlogs);
   }
 
   /** Returns all deliveries as one group. The parameters are those of {@link #groups}. */

@@ -9,6 +9,7 @@ import io.mailraft.api.local.SavedTraffic;
 import io.mailraft.api.local.ZoneTraffic;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.queue.store.AppliedPosition;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -42,6 +43,9 @@ public final class TrafficHistory {
 
   /** Maximum number of pairs of zone and host. The least recently used one is removed. */
   static final int HOSTS_MAX = 500;
+
+  /** Time for which a zone without results stays in the file. No mail is retried for longer. */
+  private static final Duration IDLE_KEPT = Duration.ofDays(60);
 
   private static final int MISSED_MAX = 50;
   private static final int SOURCES_MAX = 8;
@@ -164,6 +168,10 @@ public final class TrafficHistory {
   }
 
   private final Map<String, CountRing> zones = new HashMap<>();
+
+  /** Time of the last delivery of each of these zones, also if it is older than an hour. */
+  private final Map<String, Long> deliveredMillis = new HashMap<>();
+
   private final Map<ZoneHost, Host> hosts =
       new LinkedHashMap<>(16, 0.75f, true) {
         @Override
@@ -183,7 +191,10 @@ public final class TrafficHistory {
     sinceMillis = saved.getSinceMillis();
     saved.getPositionsList().forEach(position -> positions.put(position.getShard(), position));
     missed.addAll(saved.getMissedList());
-    saved.getZonesList().forEach(zone -> zone(zone.getZone()).load(zone.getMinutesList()));
+    for (ZoneTraffic each : saved.getZonesList()) {
+      zone(each.getZone()).load(each.getMinutesList());
+      deliveredMillis.put(each.getZone(), each.getDeliveredMillis());
+    }
     for (HostTraffic each : saved.getHostsList()) {
       Host host =
           hosts.computeIfAbsent(new ZoneHost(each.getZone(), each.getHost()), _ -> new Host());
@@ -287,17 +298,31 @@ public final class TrafficHistory {
     return TimeUnit.MILLISECONDS.toMinutes(millis);
   }
 
+  /** Returns the name under which the mail of a zone counts. */
+  private String countedName(String zone) {
+    return zones.size() < ZONES_MAX || zones.containsKey(zone) ? zone : "";
+  }
+
   private CountRing zone(String name) {
-    CountRing known = zones.get(name);
-    if (known != null) {
-      return known;
-    }
-    return zones.computeIfAbsent(
-        zones.size() < ZONES_MAX ? name : "", _ -> new CountRing(HOURS, HOUR, RESULTS));
+    return zones.computeIfAbsent(countedName(name), _ -> new CountRing(HOURS, HOUR, RESULTS));
   }
 
   synchronized void count(String zone, Result result, long stampMillis) {
     zone(zone).add(minute(stampMillis), result.counter);
+    if (result == Result.DELIVERED) {
+      deliveredMillis.merge(countedName(zone), stampMillis, Math::max);
+    }
+  }
+
+  /**
+   * Returns a time since which a zone has certainly delivered no mail, in Unix milliseconds: that
+   * of its last delivery, or the end of the last results that this node has missed.
+   */
+  public synchronized long idleSinceMillis(String zone) {
+    long missedUntil = missed.stream().mapToLong(each -> each.getLast() + 1).max().orElse(0);
+    return Math.max(
+        deliveredMillis.getOrDefault(countedName(zone), 0L),
+        Math.max(sinceMillis, TimeUnit.MINUTES.toMillis(missedUntil)));
   }
 
   /**
@@ -519,8 +544,14 @@ public final class TrafficHistory {
     zones.forEach(
         (name, counts) -> {
           ZoneTraffic zone =
-              ZoneTraffic.newBuilder().setZone(name).addAllMinutes(counts.save(first)).build();
-          if (zone.getMinutesCount() > 0) {
+              ZoneTraffic.newBuilder()
+                  .setZone(name)
+                  .addAllMinutes(counts.save(first))
+                  .setDeliveredMillis(idleSinceMillis(name))
+                  .build();
+          if (zone.getMinutesCount() > 0
+              || TimeUnit.MINUTES.toMillis(first) - zone.getDeliveredMillis()
+                  < IDLE_KEPT.toMillis()) {
             saved.addZones(zone);
           }
         });
