@@ -13,6 +13,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -80,13 +81,16 @@ class CommandNamesTest {
       constructor.setAccessible(true);
       List<String> path = List.of(local.getKey().split(" "));
       CommandLine group =
-          path.size() == 1 ? commands : commands.getSubcommands().get(path.getFirst());
+          path.size() == 1
+              ? commands
+              : Objects.requireNonNull(commands.getSubcommands().get(path.getFirst()));
       group.getCommandSpec().removeSubcommand(path.getLast());
       group.addSubcommand(
           path.getLast(), constructor.newInstance(new Object[constructor.getParameterCount()]));
     }
     commands.registerConverter(HostPort.class, HostPort::parse).setExpandAtFiles(false);
-    commands.getSubcommands().get("help").setUnmatchedArgumentsAllowed(true);
+    Objects.requireNonNull(commands.getSubcommands().get("help"))
+        .setUnmatchedArgumentsAllowed(true);
   }
 
   /** Returns a line for each command with its arguments and options, and one for common options. */
@@ -211,7 +215,7 @@ class CommandNamesTest {
           @Override
           public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
             boolean isSkipped =
-                ROOT.equals(directory.getParent())
+                Objects.equals(directory.getParent(), ROOT)
                     ? !Files.exists(directory.resolve("pom.xml"))
                         && !directory.endsWith("docs")
                         && !directory.endsWith("packaging")
