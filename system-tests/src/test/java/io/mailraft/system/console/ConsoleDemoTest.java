@@ -98,7 +98,8 @@ class ConsoleDemoTest {
       assertThat(page.locator(".finding")).containsText("mx.bigmail.example got worse");
       link(page, category).click();
       assertThat(page.getByLabel("Similar replies")).containsText("@");
-      assertThat(page.locator("main .notice")).containsText("The others are sample figures");
+      assertThat(page.locator("main .notice:not(.sample)"))
+          .containsText("The others are sample figures");
     }
 
     link(page, "Deliverability").click();
