@@ -24,6 +24,8 @@ from surroundings import DAY
 # Real time of a day, unless its mail takes longer.
 DAY_SECONDS = 3
 STATUS_SECONDS = 8
+# After a jump, each node needs this long to learn that the other clocks agree with its own.
+FOLLOW_SECONDS = 2
 # Long enough for a standstill that status must explain.
 OUTAGE_SECONDS = checks.STANDSTILL_SECONDS + 25
 # Longer than the first retry of a deferred message.
@@ -209,8 +211,7 @@ class Year:
 
     def next_day(self):
         self.clock.jump(DAY)
-        # The nodes follow their clocks within two seconds.
-        time.sleep(2)
+        time.sleep(FOLLOW_SECONDS)
 
     def receipts(self, kinds=None):
         self.shop.send(self.internet.recipients(RECEIPTS, kinds or LIVING_KINDS))
@@ -260,7 +261,8 @@ class Year:
         end = time.time() + 7 * DAY
         while self.ledger.open_messages() and time.time() < end:
             self.clock.jump(SHORT_JUMP_SECONDS)
-            self.watch_for(1.2)
+            time.sleep(FOLLOW_SECONDS if time.monotonic() + 1 >= self.status_due else 1)
+            self.look()
             self.back_up()
         if self.ledger.open_messages():
             self.find([f'{len(self.ledger.open_messages())} messages have not ended after a week'])

@@ -10,7 +10,7 @@ public final class Baseline {
    * Baseline of this build. Until 0.1.0, formats can change, and {@code packaging/test-data
    * baseline} raises this number. Later changes use format levels.
    */
-  public static final int NUMBER = 16;
+  public static final int NUMBER = 17;
 
   /** Baseline of data without a marker. */
   public static final int UNMARKED = 1;
