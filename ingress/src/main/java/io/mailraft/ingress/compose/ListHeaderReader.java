@@ -17,8 +17,8 @@ import java.util.Optional;
 /**
  * Reader of {@code list}, the header fields of mailing lists (RFC 2369, RFC 2919). Each key, such
  * as {@code help} or {@code unsubscribe}, has a URL, an object {@code {"url": ..., "comment":
- * ...}}, or a list. Each element of a list becomes a separate header field. An element that is
- * itself a list becomes one field with several values.
+ * ...}}, or a list. The elements of a list, which can be lists themselves, become the values of one
+ * field, because RFC 2369, section 2, allows each field only once.
  */
 final class ListHeaderReader {
   private static final int HEADERS_MAX = 100;
@@ -56,13 +56,7 @@ final class ListHeaderReader {
       }
       String name = "List-" + capitalize(key);
       reader.next();
-      if (reader.token() == JsonToken.START_ARRAY) {
-        while (reader.next() != JsonToken.END_ARRAY) {
-          header(name);
-        }
-      } else {
-        header(name);
-      }
+      header(name);
     }
   }
 
@@ -86,10 +80,10 @@ final class ListHeaderReader {
     List<String> values = new ArrayList<>();
     if (reader.token() == JsonToken.START_ARRAY) {
       while (reader.next() != JsonToken.END_ARRAY) {
-        headerValue(name).ifPresent(values::add);
+        addValues(name, values);
       }
     } else {
-      headerValue(name).ifPresent(values::add);
+      addValues(name, values);
     }
     if (fields.size() == HEADERS_MAX) {
       throw InputException.field(
@@ -97,6 +91,16 @@ final class ListHeaderReader {
     }
     if (!values.isEmpty()) {
       fields.add(HeaderField.of(path, name, String.join(", ", values), true));
+    }
+  }
+
+  private void addValues(String name, List<String> values) throws IOException {
+    if (reader.token() == JsonToken.START_ARRAY) {
+      while (reader.next() != JsonToken.END_ARRAY) {
+        headerValue(name).ifPresent(values::add);
+      }
+    } else {
+      headerValue(name).ifPresent(values::add);
     }
   }
 

@@ -172,7 +172,7 @@ class MessageDraftTest {
                     + "  'X-Raw': {'prepared': true, 'value': '=?UTF-8?Q?as_is?='}},"
                     + "'list': {'help': 'help@a.example?subject=help',"
                     + "  'unsubscribe': {'url': 'https://a.example/u', 'comment': 'Leave (now)'},"
-                    + "  'post': [['https://a.example/p', {'url': 'p@a.example'}]],"
+                    + "  'post': ['https://a.example/p', [{'url': 'p@a.example'}]],"
                     + "  'id': {'url': 'list.a.example', 'comment': 'A list'}}"));
     assertThat(text)
         .startsWith(
