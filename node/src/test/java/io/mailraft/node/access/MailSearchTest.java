@@ -121,12 +121,12 @@ class MailSearchTest {
 
     assertThat(exported("'accounts': ['shop']")).containsExactly(first, second, third);
     assertThat(exported("'senderDomains': ['MALL.example']")).containsExactly(second);
-    assertThat(exported("'from': '%s', 'until': '%s'".formatted(timeOf(foreign), timeOf(third))))
+    assertThat(exported("'after': '%s', 'before': '%s'".formatted(timeOf(foreign), timeOf(third))))
         .containsExactly(foreign, second);
     String messageId = json(reader.get("/v1/messages/" + third)).get("messageId").asText();
     assertThat(exported("'messageId': '" + messageId + "'")).containsExactly(third);
-    assertThat(reader.post("/v1/admin/deliveries", "{'selection': {'from': 'noon'}}").body())
-        .contains("from: expected a time like");
+    assertThat(reader.post("/v1/admin/deliveries", "{'selection': {'after': 'noon'}}").body())
+        .contains("after: expected a time like");
     assertThat(shop.post("/v1/admin/deliveries/export", "{}").statusCode()).isEqualTo(403);
     assertThat(shop.get("/v1/admin/statistics/replies").statusCode()).isEqualTo(403);
     assertThat(shop.get("/v1/admin/suppressions/export").statusCode()).isEqualTo(403);
@@ -169,11 +169,11 @@ class MailSearchTest {
         List.of(
             "category=greylisted",
             "tag=JUNE&receiver=" + receiver,
-            "domain=club.example&fromMillis=" + timeOf(late).toEpochMilli())) {
+            "senderDomain=club.example&fromMillis=" + timeOf(late).toEpochMilli())) {
       assertThat(replies(query).findValuesAsText("id")).as(query).containsExactly(late);
     }
     assertThat(replies("account=club&toMillis=" + timeOf(late).toEpochMilli())).hasSize(1);
-    for (String other : List.of("account", "receiver", "source", "zone", "domain", "tag")) {
+    for (String other : List.of("account", "receiver", "source", "zone", "senderDomain", "tag")) {
       assertThat(replies(other + "=other")).as(other).isEmpty();
     }
     assertThat(reader.get("/v1/admin/statistics/replies?cursor=1.2").statusCode()).isEqualTo(400);
