@@ -81,8 +81,13 @@ public final class BackupRestorer {
     if (backup.getQueue() && backup.getShards() > replicas.shards().size()) {
       throw refused(
           ("the backup needs %d shards, but this cluster has %d; add them with"
-                  + " \"mailraft shard list\", or create the cluster with cluster.shards: %d")
-              .formatted(backup.getShards(), replicas.shards().size(), backup.getShards()));
+                  + " \"mailraft shard increase --to %d\", or create the cluster with"
+                  + " cluster.shards: %d")
+              .formatted(
+                  backup.getShards(),
+                  replicas.shards().size(),
+                  backup.getShards(),
+                  backup.getShards()));
     }
     Optional<StoredRestore> earlier = restore();
     if (earlier.isEmpty()) {

@@ -122,7 +122,7 @@ public final class DeliverySelection {
     firstId = idAt("after", selection.getAfter(), 0);
     endId = idAt("before", selection.getBefore(), MessageQuery.MILLIS_END);
     if (firstId.compareTo(endId) >= 0) {
-      throw new IllegalArgumentException("until: must be later than from");
+      throw new IllegalArgumentException("before: must be later than after");
     }
   }
 
