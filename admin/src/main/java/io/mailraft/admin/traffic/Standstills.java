@@ -5,7 +5,6 @@ import io.mailraft.api.admin.Problem;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.queue.QueueAdministration;
-import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.selection.Backlog;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.shard.row.StoredTexts;
@@ -49,8 +48,7 @@ final class Standstills {
                     .standstill(queue.traffic().idleSinceMillis(zone))
                     .ifPresent(
                         example -> {
-                          QueueTally.Group open = tally.total(zone, Optional.empty());
-                          long waiting = open.count() - open.count(State.HELD);
+                          long waiting = backlog.dueCount();
                           if (found.size() < LISTED_MAX && !isExplained(zone, waiting, known)) {
                             found.add(
                                 cause(example)

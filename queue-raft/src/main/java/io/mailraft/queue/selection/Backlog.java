@@ -30,6 +30,7 @@ public final class Backlog {
 
   private final long nowMillis;
   private final PriorityQueue<Waiting> newest = new PriorityQueue<>(BY_TIME);
+  private long dueCount;
 
   /**
    * An open delivery.
@@ -53,6 +54,9 @@ public final class Backlog {
    * @param dueMillis time of its acceptance, or the later one for which it is scheduled
    */
   void add(DeliveryId id, StoredDelivery delivery, long dueMillis) {
+    if (dueMillis <= nowMillis) {
+      dueCount++;
+    }
     long startMillis = Math.max(dueMillis, delivery.getReleasedMillis());
     if (nowMillis - startMillis < STANDSTILL.toMillis()
         || TrafficHistory.isIndividual(delivery.getCategory())) {
@@ -68,6 +72,11 @@ public final class Backlog {
     if (newest.size() > DELIVERIES_MIN) {
       newest.remove();
     }
+  }
+
+  /** Returns the number of deliveries, except those that are scheduled for a later time. */
+  public long dueCount() {
+    return dueCount;
   }
 
   /**

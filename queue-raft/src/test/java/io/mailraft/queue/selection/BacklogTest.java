@@ -59,6 +59,13 @@ class BacklogTest {
   }
 
   @Test
+  void scheduled_mail_does_not_count_as_waiting() {
+    Backlog scheduled = of(100, StoredDelivery.newBuilder(), ago(-3600));
+
+    assertThat(add(scheduled, 5, failed(1, ago(50)), ago(60)).dueCount()).isEqualTo(5);
+  }
+
+  @Test
   void dead_hosts_of_a_quiet_zone_are_no_standstill() {
     assertThat(of(100, failed(2, ago(5)), ago(4000)).standstill(ago(3600))).isEmpty();
     assertThat(of(4, failed(1, ago(5)), ago(100)).standstill(ago(3600))).isEmpty();
