@@ -87,8 +87,6 @@ def of_status(status, faults):
     for problem in status.problems:
         is_about_refusals = problem['kind'] in ('receiver-refuses', 'automatic-action') and any(
             problem.get('receiver', '').endswith(f'.{kind}.example') or problem.get('receiver') == f'{kind}.example' for kind in status.refusing_kinds)
-        # The first attempts at dead hosts are the last ones of their campaign.
-        is_about_refusals |= problem['kind'] == 'standstill' and '.dead.example' in problem.get('cause', '') and 'dead' in status.refusing_kinds
         if not is_about_refusals and not any(each.names_cause(problem) or each.is_effect(problem) for each in present):
             yield f'status names a false problem: {describe(problem)}'
     if status.exit_status != 0 and not present:

@@ -2,6 +2,8 @@ package io.mailraft.admin.traffic;
 
 import io.mailraft.admin.diagnose.WaitingReasons;
 import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.WaitReason;
+import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.queue.QueueAdministration;
@@ -11,6 +13,7 @@ import io.mailraft.queue.shard.row.StoredTexts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,9 +24,21 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe.
  */
 final class Standstills {
-  /** Kinds of problems that explain a standstill, although they count no deliveries. */
-  private static final Set<String> CAUSES =
-      Set.of("no-majority", "shard-out", "zone-unserved", "warm-up", "source-blocked");
+  /** Kinds of problems that explain any standstill of their zone, or of all zones. */
+  private static final Set<String> CAUSES = Set.of("no-majority", "shard-out", "zone-unserved");
+
+  /** Kinds of problems that explain the wait of a delivery, by its phase. */
+  private static final Map<String, Set<String>> CAUSES_OF_PHASES =
+      Map.of(
+          "suspended", Set.of("suspended", "harmful-sender"),
+          "throttled", Set.of("warm-up"),
+          "source blocklisted", Set.of("source-blocked"));
+
+  /** Phases of a delivery whose receiver does not answer. */
+  private static final Set<String> SILENT = Set.of("connecting", "backing off", "another node");
+
+  private static final WaitReason UNKNOWN =
+      WaitReason.newBuilder().setPhase("queued").setDetail("no attempt has ended yet").build();
 
   private static final int LISTED_MAX = 20;
   private static final int REPLY_CHARS_MAX = 300;
@@ -32,6 +47,8 @@ final class Standstills {
   private final QueueAdministration queue;
   private final WaitingReasons reasons;
 
+  private record Standstill(String zone, long waiting, Backlog.Waiting example) {}
+
   Standstills(QueueAdministration queue) {
     this.queue = queue;
     this.reasons = new WaitingReasons(queue);
@@ -39,78 +56,80 @@ final class Standstills {
 
   /** Returns a problem for each standstill that the known problems do not explain. */
   List<Problem> find(QueueTally tally, List<Problem> known) {
-    List<CompletableFuture<Problem>> found = new ArrayList<>();
-    tally
-        .backlogs()
-        .forEach(
-            (zone, backlog) ->
-                backlog
-                    .standstill(queue.traffic().idleSinceMillis(zone))
-                    .ifPresent(
-                        example -> {
-                          long waiting = backlog.dueCount();
-                          if (found.size() < LISTED_MAX && !isExplained(zone, waiting, known)) {
-                            found.add(
-                                cause(example)
-                                    .thenApply(cause -> problem(zone, waiting, example, cause)));
-                          }
-                        }));
-    return found.stream().map(CompletableFuture::join).toList();
+    List<CompletableFuture<Optional<Problem>>> found = new ArrayList<>();
+    for (Map.Entry<String, Backlog> each : tally.backlogs().entrySet()) {
+      String zone = each.getKey();
+      Backlog backlog = each.getValue();
+      Optional<Backlog.Waiting> example = backlog.standstill(queue.traffic().lastDelivery(zone));
+      if (example.isPresent() && found.size() < LISTED_MAX) {
+        Standstill mail = new Standstill(zone, backlog.dueCount(), example.get());
+        found.add(reason(mail.example()).thenApply(reason -> problem(mail, reason, known)));
+      }
+    }
+    return found.stream().map(CompletableFuture::join).flatMap(Optional::stream).toList();
   }
 
-  private static boolean isExplained(String zone, long waiting, List<Problem> known) {
-    List<Problem> concerning =
+  private CompletableFuture<WaitReason> reason(Backlog.Waiting example) {
+    if (example.reply().isEmpty()) {
+      return reasons.of(example.id(), REASON_TIMEOUT).thenApply(reason -> reason.orElse(UNKNOWN));
+    }
+    String reply = StoredTexts.shortened(example.reply(), REPLY_CHARS_MAX);
+    return CompletableFuture.completedFuture(
+        WaitReason.newBuilder().setPhase("last reply").setDetail(reply).build());
+  }
+
+  private static Optional<Problem> problem(
+      Standstill mail, WaitReason reason, List<Problem> known) {
+    if (isCounted(mail, known) || known.stream().anyMatch(each -> explains(each, mail, reason))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Problem.newBuilder()
+            .setSeverity("warning")
+            .setKind("standstill")
+            .setText("Mail of zone " + mail.zone() + " stands still")
+            .setCause(reason.getPhase() + ": " + reason.getDetail())
+            .setRemedy(remedy(mail, reason))
+            .setZone(mail.zone())
+            .setDeliveries(mail.waiting())
+            .build());
+  }
+
+  /** Returns whether the problems of the zone leave too few deliveries for a standstill. */
+  private static boolean isCounted(Standstill mail, List<Problem> known) {
+    long counted =
         known.stream()
-            .filter(each -> each.getZone().isEmpty() || each.getZone().equals(zone))
-            .toList();
-    return 2 * concerning.stream().mapToLong(Problem::getDeliveries).sum() > waiting
-        || concerning.stream()
-            .anyMatch(
-                each ->
-                    CAUSES.contains(each.getKind())
-                        || (each.getKind().equals("node-sick")
-                            && each.getSeverity().equals("critical")));
+            .filter(each -> each.getZone().equals(mail.zone()))
+            .mapToLong(Problem::getDeliveries)
+            .sum();
+    return mail.waiting() - counted < Backlog.DELIVERIES_MIN;
   }
 
-  private CompletableFuture<String> cause(Backlog.Waiting example) {
-    if (!example.reply().isEmpty()) {
-      return CompletableFuture.completedFuture(
-          "last reply: " + StoredTexts.shortened(example.reply(), REPLY_CHARS_MAX));
+  private static boolean explains(Problem problem, Standstill mail, WaitReason reason) {
+    if (!problem.getZone().isEmpty() && !problem.getZone().equals(mail.zone())) {
+      return false;
     }
-    return reasons
-        .of(example.id(), REASON_TIMEOUT)
-        .thenApply(
-            reason ->
-                reason
-                    .map(each -> each.getPhase() + ": " + each.getDetail())
-                    .orElse("its first attempts have not ended"));
+    String kind = problem.getKind();
+    return switch (kind) {
+      case "node-sick" -> problem.getSeverity().equals("critical");
+      case "signing-failed" -> mail.example().category() == ReplyCategory.SIGNING_FAILED;
+      default ->
+          CAUSES.contains(kind)
+              || CAUSES_OF_PHASES.getOrDefault(reason.getPhase(), Set.of()).contains(kind);
+    };
   }
 
-  private static Problem problem(String zone, long waiting, Backlog.Waiting example, String cause) {
-    return Problem.newBuilder()
-        .setSeverity("warning")
-        .setKind("standstill")
-        .setText("Mail of zone " + zone + " stands still")
-        .setCause(cause)
-        .setRemedy(remedy(zone, example))
-        .setZone(zone)
-        .setDeliveries(waiting)
-        .build();
-  }
-
-  private static String remedy(String zone, Backlog.Waiting example) {
-    Optional<SmtpReply> reply = SmtpReply.find(example.reply());
-    String why = "\"mailraft why " + example.id().message() + "\" explains one of the messages";
-    String retry =
-        "; \"mailraft message retry --zone " + zone + " --reason TEXT\" tries the mail now";
+  private static String remedy(Standstill mail, WaitReason reason) {
+    Optional<SmtpReply> reply = SmtpReply.find(mail.example().reply());
+    String check;
     if (reply.filter(NoAnswer::isOfDns).isPresent()) {
-      return "check the name servers of the nodes" + retry;
+      check = "check the name servers of the nodes";
+    } else if (reply.filter(NoAnswer::isReason).isPresent() || SILENT.contains(reason.getPhase())) {
+      check = "check whether a firewall or the hoster blocks outgoing port 25";
+    } else {
+      check = "\"mailraft why " + mail.example().id().message() + "\" explains one of the messages";
     }
-    String firewall =
-        "if no receiver answers, check whether a firewall or the hoster blocks outgoing port 25";
-    if (reply.filter(NoAnswer::isReason).isPresent()) {
-      return firewall + retry;
-    }
-    return example.reply().isEmpty() ? why + "; " + firewall : why + retry;
+    String retry = "\"mailraft message retry --zone " + mail.zone() + " --reason TEXT\"";
+    return mail.example().reply().isEmpty() ? check : check + "; " + retry + " tries the mail now";
   }
 }

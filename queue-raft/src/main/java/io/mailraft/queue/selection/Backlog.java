@@ -5,41 +5,51 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.traffic.TrafficHistory;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.PriorityQueue;
 
 /**
- * The few open deliveries of a zone that show whether its mail stands still, whatever the cause is.
- * Not thread-safe while deliveries are added.
+ * Open deliveries of a zone, as far as they show whether its mail stands still, whatever the cause
+ * is. Not thread-safe while deliveries are added.
  *
- * <p>Each queue has some mail for dead hosts, and a quiet zone delivers nothing else for days. So a
- * delivery is evidence only if no other one has overtaken it: it has had no attempt yet, or it
- * became due after the last delivery of the zone. A first attempt that has failed since then counts
- * until the second one, because an outage can begin in the middle of a campaign.
+ * <p>Each queue has some mail for dead hosts, and a quiet zone delivers nothing else for days. So
+ * only two things count: mail that became due after the last delivery of the zone, and older mail
+ * that had not failed until then. The older mail must be a considerable part of the recent mail,
+ * because the dead hosts of each campaign are the last ones to fail.
  */
 public final class Backlog {
   /** Time without a delivery that is a standstill. With the age of a scan, it is below a minute. */
-  static final Duration STANDSTILL = Duration.ofSeconds(45);
+  private static final Duration STANDSTILL = Duration.ofSeconds(45);
 
   /** Fewer deliveries can all have bad addresses. */
-  static final int DELIVERIES_MIN = 5;
+  public static final int DELIVERIES_MIN = 5;
 
-  private static final Comparator<Waiting> BY_TIME =
-      Comparator.comparingLong(Waiting::evidenceUntilMillis);
+  /** Number of older deliveries that is considerable at any volume. It bounds the memory. */
+  private static final int OLDER_MAX = 1000;
+
+  /** At most one of this many recipients is expected to have a dead host. */
+  private static final int RECIPIENTS_PER_DEAD_HOST = 10;
 
   private final long nowMillis;
-  private final PriorityQueue<Waiting> newest = new PriorityQueue<>(BY_TIME);
+
+  /** The newest times at which deliveries became due. */
+  private final PriorityQueue<Long> starts = new PriorityQueue<>();
+
+  /** The newest times at which deliveries failed for the first time. */
+  private final PriorityQueue<Long> failures = new PriorityQueue<>();
+
+  private Optional<Waiting> untried = Optional.empty();
+  private Optional<Waiting> lastFailed = Optional.empty();
+  private long lastFailedMillis;
+  private long untriedCount;
   private long dueCount;
 
   /**
    * An open delivery.
    *
    * @param reply last reply; empty without an attempt
-   * @param evidenceUntilMillis it is evidence if the last delivery of its zone is before this time
    */
-  public record Waiting(
-      DeliveryId id, ReplyCategory category, String reply, long evidenceUntilMillis) {}
+  public record Waiting(DeliveryId id, ReplyCategory category, String reply) {}
 
   /**
    * @param nowMillis time of the scan, Unix milliseconds like all times here
@@ -62,16 +72,29 @@ public final class Backlog {
         || TrafficHistory.isIndividual(delivery.getCategory())) {
       return;
     }
-    long until =
-        switch (delivery.getAttempts()) {
-          case 0 -> Long.MAX_VALUE;
-          case 1 -> delivery.getLastMillis();
-          default -> startMillis;
-        };
-    newest.add(new Waiting(id, delivery.getCategory(), delivery.getReply(), until));
-    if (newest.size() > DELIVERIES_MIN) {
+    keep(starts, startMillis, DELIVERIES_MIN);
+    Waiting waiting = new Waiting(id, delivery.getCategory(), delivery.getReply());
+    if (delivery.getAttempts() == 0) {
+      untriedCount++;
+      untried = untried.or(() -> Optional.of(waiting));
+      return;
+    }
+    keep(failures, delivery.getFirstMillis(), OLDER_MAX);
+    if (delivery.getFirstMillis() >= lastFailedMillis) {
+      lastFailedMillis = delivery.getFirstMillis();
+      lastFailed = Optional.of(waiting);
+    }
+  }
+
+  private static void keep(PriorityQueue<Long> newest, long millis, int limit) {
+    newest.add(millis);
+    if (newest.size() > limit) {
       newest.remove();
     }
+  }
+
+  private static long countAfter(PriorityQueue<Long> times, long millis) {
+    return times.stream().filter(each -> each > millis).count();
   }
 
   /** Returns the number of deliveries, except those that are scheduled for a later time. */
@@ -79,18 +102,18 @@ public final class Backlog {
     return dueCount;
   }
 
-  /**
-   * Returns one of the deliveries if the mail stands still, with a reply if one of them has any.
-   *
-   * @param idleSinceMillis time since which the zone has delivered nothing
-   */
-  public Optional<Waiting> standstill(long idleSinceMillis) {
-    boolean standsStill =
-        nowMillis - idleSinceMillis >= STANDSTILL.toMillis()
-            && newest.size() == DELIVERIES_MIN
-            && newest.element().evidenceUntilMillis() > idleSinceMillis;
-    return standsStill
-        ? newest.stream().min(Comparator.comparing((Waiting each) -> each.reply().isEmpty()))
-        : Optional.empty();
+  /** Returns a typical delivery if the mail stands still. */
+  public Optional<Waiting> standstill(TrafficHistory.LastDelivery last) {
+    long failed = countAfter(failures, last.millis());
+    long considerable =
+        Math.clamp((long) last.recent() / RECIPIENTS_PER_DEAD_HOST, DELIVERIES_MIN, OLDER_MAX);
+    boolean isEnough =
+        countAfter(starts, last.millis()) == DELIVERIES_MIN
+            || untriedCount + failed >= considerable;
+    if (!isEnough || nowMillis - last.millis() < STANDSTILL.toMillis()) {
+      return Optional.empty();
+    }
+    // A reply says more than the wait of a delivery without an attempt.
+    return failed >= Math.min(untriedCount, DELIVERIES_MIN) ? lastFailed : untried;
   }
 }

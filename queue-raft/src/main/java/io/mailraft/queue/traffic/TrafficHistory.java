@@ -152,6 +152,22 @@ public final class TrafficHistory {
   public record LastResults(
       long delivered, long refused, long sinceMillis, String source, long lastMillis) {}
 
+  /**
+   * End of the deliveries of a zone.
+   *
+   * @param millis time since which it has certainly delivered no mail, Unix milliseconds
+   * @param recent deliveries in about the ten minutes before, as an exponentially decaying sum
+   */
+  public record LastDelivery(long millis, double recent) {
+    private static final double DECAY_MILLIS = 600_000;
+
+    private LastDelivery plus(LastDelivery next) {
+      long passed = Math.max(0, next.millis - millis);
+      return new LastDelivery(
+          millis + passed, recent * Math.exp(-passed / DECAY_MILLIS) + next.recent);
+    }
+  }
+
   private record ZoneHost(String zone, String host) {}
 
   /** Counts of one host. */
@@ -169,8 +185,8 @@ public final class TrafficHistory {
 
   private final Map<String, CountRing> zones = new HashMap<>();
 
-  /** Time of the last delivery of each of these zones, also if it is older than an hour. */
-  private final Map<String, Long> deliveredMillis = new HashMap<>();
+  /** Last delivery of each of these zones, also if it is older than an hour. */
+  private final Map<String, LastDelivery> lastDeliveries = new HashMap<>();
 
   private final Map<ZoneHost, Host> hosts =
       new LinkedHashMap<>(16, 0.75f, true) {
@@ -193,7 +209,8 @@ public final class TrafficHistory {
     missed.addAll(saved.getMissedList());
     for (ZoneTraffic each : saved.getZonesList()) {
       zone(each.getZone()).load(each.getMinutesList());
-      deliveredMillis.put(each.getZone(), each.getDeliveredMillis());
+      lastDeliveries.put(
+          each.getZone(), new LastDelivery(each.getDeliveredMillis(), each.getRecentDeliveries()));
     }
     for (HostTraffic each : saved.getHostsList()) {
       Host host =
@@ -310,19 +327,16 @@ public final class TrafficHistory {
   synchronized void count(String zone, Result result, long stampMillis) {
     zone(zone).add(minute(stampMillis), result.counter);
     if (result == Result.DELIVERED) {
-      deliveredMillis.merge(countedName(zone), stampMillis, Math::max);
+      lastDeliveries.merge(countedName(zone), new LastDelivery(stampMillis, 1), LastDelivery::plus);
     }
   }
 
-  /**
-   * Returns a time since which a zone has certainly delivered no mail, in Unix milliseconds: that
-   * of its last delivery, or the end of the last results that this node has missed.
-   */
-  public synchronized long idleSinceMillis(String zone) {
+  /** Returns the last delivery of a zone, or the end of the last results that this node missed. */
+  public synchronized LastDelivery lastDelivery(String zone) {
+    LastDelivery counted = lastDeliveries.getOrDefault(countedName(zone), new LastDelivery(0, 0));
     long missedUntil = missed.stream().mapToLong(each -> each.getLast() + 1).max().orElse(0);
-    return Math.max(
-        deliveredMillis.getOrDefault(countedName(zone), 0L),
-        Math.max(sinceMillis, TimeUnit.MINUTES.toMillis(missedUntil)));
+    long knownMillis = Math.max(sinceMillis, TimeUnit.MINUTES.toMillis(missedUntil));
+    return new LastDelivery(Math.max(counted.millis(), knownMillis), counted.recent());
   }
 
   /**
@@ -547,7 +561,8 @@ public final class TrafficHistory {
               ZoneTraffic.newBuilder()
                   .setZone(name)
                   .addAllMinutes(counts.save(first))
-                  .setDeliveredMillis(idleSinceMillis(name))
+                  .setDeliveredMillis(lastDelivery(name).millis())
+                  .setRecentDeliveries(lastDelivery(name).recent())
                   .build();
           if (zone.getMinutesCount() > 0
               || TimeUnit.MINUTES.toMillis(first) - zone.getDeliveredMillis()

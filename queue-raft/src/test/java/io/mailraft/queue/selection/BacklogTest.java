@@ -6,6 +6,7 @@ import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.traffic.TrafficHistory.LastDelivery;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -17,11 +18,13 @@ class BacklogTest {
     return NOW - Duration.ofSeconds(seconds).toMillis();
   }
 
-  private static StoredDelivery.Builder failed(int attempts, long lastMillis) {
-    return StoredDelivery.newBuilder()
-        .setAttempts(attempts)
-        .setLastMillis(lastMillis)
-        .setReply(TIMEOUT);
+  /** Returns the last of 1,000 deliveries of a campaign. */
+  private static LastDelivery delivered(long secondsAgo) {
+    return new LastDelivery(ago(secondsAgo), 1000);
+  }
+
+  private static StoredDelivery.Builder failed(long firstMillis) {
+    return StoredDelivery.newBuilder().setAttempts(3).setFirstMillis(firstMillis).setReply(TIMEOUT);
   }
 
   private static Backlog add(
@@ -41,49 +44,47 @@ class BacklogTest {
   void mail_without_an_attempt_stands_still_if_nothing_is_delivered() {
     Backlog campaign = of(1000, StoredDelivery.newBuilder(), ago(3600));
 
-    assertThat(campaign.standstill(ago(50))).isPresent();
-    assertThat(campaign.standstill(ago(10))).isEmpty();
+    assertThat(campaign.standstill(delivered(50))).map(Backlog.Waiting::reply).contains("");
+    assertThat(campaign.standstill(delivered(10))).isEmpty();
   }
 
   @Test
-  void mail_that_has_failed_since_the_last_delivery_stands_still_between_its_retries() {
-    Backlog backlog =
-        add(of(100, failed(9, ago(5)), ago(90_000)), 5, failed(3, ago(600)), ago(2000));
+  void a_little_new_mail_stands_still_beside_older_failures() {
+    Backlog backlog = of(2000, failed(ago(89_000)).setReply("451 old"), ago(90_000));
 
-    assertThat(backlog.standstill(ago(3000))).map(Backlog.Waiting::reply).contains(TIMEOUT);
+    add(backlog, 4, failed(ago(1990)), ago(2000));
+    assertThat(backlog.standstill(delivered(3000))).isEmpty();
+    add(backlog, 1, failed(ago(1990)), ago(2000));
+    assertThat(backlog.standstill(delivered(3000))).map(Backlog.Waiting::reply).contains(TIMEOUT);
   }
 
   @Test
-  void an_outage_in_the_middle_of_a_campaign_is_a_standstill() {
-    assertThat(of(5, failed(1, ago(20)), ago(3600)).standstill(ago(100))).isPresent();
+  void an_outage_in_the_middle_of_a_campaign_is_a_standstill_for_all_of_its_retries() {
+    assertThat(of(100, failed(ago(89_000)), ago(90_000)).standstill(delivered(89_030))).isPresent();
+  }
+
+  @Test
+  void dead_hosts_at_the_end_of_a_campaign_are_no_standstill() {
+    assertThat(of(30, StoredDelivery.newBuilder(), ago(100)).standstill(delivered(50))).isEmpty();
+    assertThat(of(30, failed(ago(20)), ago(100)).standstill(delivered(50))).isEmpty();
   }
 
   @Test
   void scheduled_mail_does_not_count_as_waiting() {
     Backlog scheduled = of(100, StoredDelivery.newBuilder(), ago(-3600));
 
-    assertThat(add(scheduled, 5, failed(1, ago(50)), ago(60)).dueCount()).isEqualTo(5);
-  }
-
-  @Test
-  void dead_hosts_of_a_quiet_zone_are_no_standstill() {
-    assertThat(of(100, failed(2, ago(5)), ago(4000)).standstill(ago(3600))).isEmpty();
-    assertThat(of(4, failed(1, ago(5)), ago(100)).standstill(ago(3600))).isEmpty();
+    assertThat(add(scheduled, 5, failed(ago(50)), ago(60)).dueCount()).isEqualTo(5);
   }
 
   @Test
   void new_scheduled_released_and_greylisted_mail_is_no_standstill() {
-    long idle = ago(90_000);
+    LastDelivery last = delivered(90_000);
+    StoredDelivery.Builder released = StoredDelivery.newBuilder().setReleasedMillis(ago(1));
+    StoredDelivery.Builder greylisted = failed(ago(60)).setCategory(ReplyCategory.GREYLISTED);
 
-    assertThat(of(9, StoredDelivery.newBuilder(), ago(10)).standstill(idle)).isEmpty();
-    assertThat(of(9, StoredDelivery.newBuilder(), ago(-3600)).standstill(idle)).isEmpty();
-    assertThat(
-            of(9, StoredDelivery.newBuilder().setReleasedMillis(ago(1)), ago(3600))
-                .standstill(idle))
-        .isEmpty();
-    assertThat(
-            of(9, failed(1, ago(60)).setCategory(ReplyCategory.GREYLISTED), ago(61))
-                .standstill(idle))
-        .isEmpty();
+    assertThat(of(9, StoredDelivery.newBuilder(), ago(10)).standstill(last)).isEmpty();
+    assertThat(of(9, StoredDelivery.newBuilder(), ago(-3600)).standstill(last)).isEmpty();
+    assertThat(of(9, released, ago(3600)).standstill(last)).isEmpty();
+    assertThat(of(9, greylisted, ago(61)).standstill(last)).isEmpty();
   }
 }

@@ -70,13 +70,16 @@ class TrafficHistoryTest {
   void the_last_delivery_of_a_zone_is_known_after_a_day_and_a_restart() {
     TrafficHistory history = new TrafficHistory();
     TrafficRecorder recorder = history.recorder(0);
-    deliver(recorder, 1, 0);
+    deliver(recorder, 1, -600);
+    deliver(recorder, 2, 0);
+    deliver(recorder, 3, 0);
     refuse(recorder, 1440, "192.0.2.9", 1);
     recorder.begin(at(9_000, 2880));
 
-    assertThat(history.idleSinceMillis("bulk")).isEqualTo(START);
-    assertThat(new TrafficHistory(history.save()).idleSinceMillis("bulk")).isEqualTo(START);
-    assertThat(history.idleSinceMillis("other")).isZero();
+    TrafficHistory.LastDelivery last = new TrafficHistory.LastDelivery(START, 2);
+    assertThat(history.lastDelivery("bulk")).isEqualTo(last);
+    assertThat(new TrafficHistory(history.save()).lastDelivery("bulk")).isEqualTo(last);
+    assertThat(history.lastDelivery("other").millis()).isZero();
   }
 
   private static void refuse(TrafficRecorder recorder, long minute, String source, int times) {

@@ -299,7 +299,7 @@ class OperatorCommandsTest {
     NodeProcess other = run.cluster.node("n2");
     frozen.pause();
     try {
-      // The list of problems waits a second for the frozen node.
+      // The list of problems waits some seconds for the frozen node.
       assertThat(status(other)).contains("ZONE").doesNotContain("Problems are not known");
       // The frozen node has claims for some of these deliveries until its lease expires.
       run.queueAt(other, "frozen.example", 200, "X-Sending-Zone: owned");
