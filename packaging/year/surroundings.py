@@ -72,6 +72,7 @@ class Clock:
         self.directory = Path(self.environment['CLOCK_OFFSET_FILE']).parent
         with open(self.environment['CLOCK_OFFSET_FILE'], 'r+b') as file:
             self._offset = memoryview(mmap.mmap(file.fileno(), 8)).cast('q')
+        self.jumped = 0  # monotonic seconds
 
     @property
     def day(self):
@@ -79,6 +80,7 @@ class Clock:
 
     def jump(self, seconds):
         self._offset[0] += seconds
+        self.jumped = time.monotonic()
 
 
 def start_router():

@@ -26,6 +26,8 @@ DAY_SECONDS = 3
 STATUS_SECONDS = 8
 # After a jump, each node needs this long to learn that the other clocks agree with its own.
 FOLLOW_SECONDS = 2
+# Until then, a node reports a wrong clock. Its next check and the next exchange of reports take another second each.
+REPORT_SECONDS = FOLLOW_SECONDS + 2
 # Long enough for a standstill that status must explain.
 OUTAGE_SECONDS = checks.STANDSTILL_SECONDS + 25
 # Longer than the first retry of a deferred message.
@@ -148,6 +150,7 @@ class Year:
         running = [each for each in self.machines if each.is_on]
         if time.monotonic() < self.status_due or not running:
             return None
+        time.sleep(max(0, self.clock.jumped + REPORT_SECONDS - time.monotonic()))
         self.statuses += 1
         machine, before = running[self.statuses % len(running)], self.ledger.standstill_seconds()
         done = subprocess.run(machine.command('mailraft status --output json'), capture_output=True, text=True, check=False)
@@ -261,7 +264,7 @@ class Year:
         end = time.time() + 7 * DAY
         while self.ledger.open_messages() and time.time() < end:
             self.clock.jump(SHORT_JUMP_SECONDS)
-            time.sleep(FOLLOW_SECONDS if time.monotonic() + 1 >= self.status_due else 1)
+            time.sleep(1)
             self.look()
             self.back_up()
         if self.ledger.open_messages():
