@@ -4,6 +4,8 @@ import math
 from collections.abc import Callable
 
 STANDSTILL_SECONDS = 60
+# Mailraft reports a standstill after 45 seconds. The test measures before the call of status, so its time is shorter.
+REPORTED_STANDSTILL_SECONDS = 40
 # Time after the end of a fault in which status can still name it.
 RECOVERY_SECONDS = 60
 # Bytes by which a data directory can differ without growth, because RocksDB and the Raft log reserve space in large steps.
@@ -87,7 +89,8 @@ def of_status(status, faults):
     for problem in status.problems:
         is_about_refusals = problem['kind'] in ('receiver-refuses', 'automatic-action') and any(
             problem.get('receiver', '').endswith(f'.{kind}.example') or problem.get('receiver') == f'{kind}.example' for kind in status.refusing_kinds)
-        if not is_about_refusals and not any(each.names_cause(problem) or each.is_effect(problem) for each in present):
+        is_real_standstill = problem['kind'] == 'standstill' and status.standstill_seconds > REPORTED_STANDSTILL_SECONDS
+        if not is_about_refusals and not is_real_standstill and not any(each.names_cause(problem) or each.is_effect(problem) for each in present):
             yield f'status names a false problem: {describe(problem)}'
     if status.exit_status != 0 and not present:
         yield f'status exits with {status.exit_status}, although nothing is broken'

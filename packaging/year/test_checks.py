@@ -6,6 +6,7 @@ import checks
 
 NO_DNS = {'severity': 'critical', 'kind': 'node-sick', 'text': 'no-dns'}
 WEBHOOK = {'severity': 'warning', 'kind': 'webhook', 'text': 'late'}
+STANDSTILL = {'severity': 'warning', 'kind': 'standstill', 'text': 'stands still'}
 DEAD = {'severity': 'warning', 'kind': 'receiver-refuses', 'text': 'silent', 'receiver': 'mx.d1.dead.example'}
 FAULT = checks.Fault('no name server', lambda problem: problem == NO_DNS, lambda problem: problem == WEBHOOK, False, 100, 200)
 MESSAGE = checks.Message('a@example.net', 'shop.example', 'large', 'delivered', 0, arrivals=[True], ends={'1': 'delivered'})
@@ -30,6 +31,8 @@ class ChecksTest(unittest.TestCase):
     def test_a_problem_needs_a_reason(self):
         self.assertFalse(status(250, [NO_DNS]))
         self.assertFalse(status(50, [DEAD], kinds=['dead']))
+        self.assertFalse(status(50, [STANDSTILL], standstill=50))
+        self.assertTrue(status(50, [STANDSTILL], standstill=10))
         self.assertTrue(status(50, [NO_DNS]))
         self.assertTrue(status(270, [NO_DNS]))
         self.assertTrue(status(150, [DEAD], kinds=['rate']))

@@ -59,9 +59,10 @@ def mentions(*texts):
 
 
 def of_nodes(*nodes):
-    """Returns a test for the problems that missing nodes cause."""
+    """Returns a test for the problems of nodes that are missing, or are catching up."""
     def is_effect(problem):
-        return of_kind('node-down', 'node-not-ready')(problem) and problem.get('node') in nodes
+        is_behind = problem['kind'] == 'node-sick' and 'replica-behind' in problem['text']
+        return (is_behind or of_kind('node-down', 'node-not-ready')(problem)) and problem.get('node') in nodes
     return is_effect
 
 
@@ -289,11 +290,13 @@ class Year:
             each.interruptions += 1
 
     def weekend_without_power(self):
-        nodes = [each.node for each in self.machines]
+        def is_effect(problem):
+            """After the first election, mail waits for the other elections and for new leases."""
+            return of_nodes(*(each.node for each in self.machines))(problem) or of_kind('shard-out', 'zone-unserved', 'standstill')(problem)
         self.campaign()
         self.watch(lambda: self.ledger.waiting() < CAMPAIGN_RECIPIENTS // 2, 'the campaign is under way')
         with self.fault('the power fails during a campaign; after three days, one machine returns first', of_kind('no-majority', 'node-down'),
-                        of_nodes(*nodes), True):
+                        is_effect, True):
             self.cut_power(self.machines)
             self.clock.jump(3 * DAY)
             self.machines[1].boot()
