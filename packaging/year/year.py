@@ -21,6 +21,7 @@ import internet_model
 import surroundings
 from surroundings import DAY
 
+DAYS = 400
 # Real time of a day, unless its mail takes longer.
 DAY_SECONDS = 3
 STATUS_SECONDS = 8
@@ -32,6 +33,8 @@ REPORT_SECONDS = FOLLOW_SECONDS + 2
 OUTAGE_SECONDS = checks.STANDSTILL_SECONDS + 25
 # Longer than the first retry of a deferred message.
 ARRIVAL_SECONDS = 420
+# Longer than the intervals at which nodes delete old data, and then erase it from their files.
+CLEANUP_SECONDS = 15
 CAMPAIGN_RECIPIENTS = 600
 CAMPAIGN_DAYS = 30
 RECEIPTS = 6
@@ -375,11 +378,17 @@ class Year:
         certificates = len(self.shop.certificates | self.newsletter.certificates)
         if not self.clock.day // 60 <= certificates <= self.clock.day // 60 + 2:
             self.find([f'clients have seen {certificates} certificates, but one is due every 60 days'])
+        # Several days pass during one interval of the cleanup. The erasure is due only on the next day.
+        self.watch_for(CLEANUP_SECONDS)
+        self.next_day()
+        self.watch_for(CLEANUP_SECONDS)
         self.find(self.old_data(messages))
         self.measure_disks()
         if len(self.sizes) >= 8:
             for index, machine in enumerate(self.machines):
                 self.find(checks.of_disk(machine.node, [each[index] for each in self.sizes]))
+        elif self.options.days >= DAYS:
+            self.find([f'the data directories were measured only {len(self.sizes)} times'])
         if not self.standstills and not self.options.only:
             self.find(['status was never called during a standstill'])
         ends = [end for each in messages for end in each.ends.values()]
@@ -394,6 +403,8 @@ class Year:
         old = [each.recipient for each in messages if each.ended < now - 12 * DAY]
         recent = [each.recipient for each in messages if each.ended > now - 5 * DAY]
         known = set(re.findall(r'r\d+@[\w.-]+', listed))
+        if not old or not recent:
+            yield 'the search for old data needs both old and recent messages'
         if not known.issuperset(recent):
             yield f'"message list" lacks {len(set(recent) - known)} of {len(recent)} recent messages'
         if kept := known.intersection(old):
@@ -414,7 +425,7 @@ def main():
     parser.add_argument('package', type=Path, help='Debian package of Mailraft')
     parser.add_argument('system', type=Path, help='archive of a minimal Debian, as packaging/test creates it')
     parser.add_argument('logs', type=Path, help='directory for the logs of the nodes, and for all answers of status')
-    parser.add_argument('--days', type=int, default=400, help='fewer days have the same events; default: %(default)s')
+    parser.add_argument('--days', type=int, default=DAYS, help='fewer days have the same events; default: %(default)s')
     parser.add_argument('--only', type=lambda text: text.split(','), help='only these events, like reboots,holidays')
     parser.add_argument('--seed', type=int, default=1, help='selects the recipients; default: %(default)s')
     parser.add_argument('--work', type=Path, help=argparse.SUPPRESS)
