@@ -18,9 +18,7 @@ class Message:
     domain: str  # of the sender
     kind: str  # of the receiver in the model
     expected: str  # type of its last event
-    submitted: float  # Unix seconds
-    ended: float = math.inf
-    id: str = ''  # only for mail by HTTP
+    ended: float = math.inf  # Unix seconds
     doubtful_submissions: int = 0
     interruptions: int = 0  # power failures while it was open
     arrivals: list = dataclasses.field(default_factory=list)  # for each, whether text and signature were right

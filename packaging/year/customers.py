@@ -36,7 +36,7 @@ class Ledger:
 
     def add(self, recipient, domain):
         kind = self.internet.kinds[recipient]
-        message = self.messages[recipient] = checks.Message(recipient, domain, kind.name, checks.expected_end(kind), time.time())
+        message = self.messages[recipient] = checks.Message(recipient, domain, kind.name, checks.expected_end(kind))
         if checks.is_prompt(kind):
             self._waiting[recipient] = time.monotonic()
         return message
@@ -151,7 +151,7 @@ class Shop(Customer):
                 body = response.read()
                 if response.status != 202:
                     raise http.client.HTTPException(f'{response.status} {body}')
-                messages.pop(0).id = json.loads(body)['id']
+                messages.pop(0)
 
 
 class Newsletter(Customer):

@@ -9,7 +9,7 @@ WEBHOOK = {'severity': 'warning', 'kind': 'webhook', 'text': 'late'}
 STANDSTILL = {'severity': 'warning', 'kind': 'standstill', 'text': 'stands still'}
 DEAD = {'severity': 'warning', 'kind': 'receiver-refuses', 'text': 'silent', 'receiver': 'mx.d1.dead.example'}
 FAULT = checks.Fault('no name server', lambda problem: problem == NO_DNS, lambda problem: problem == WEBHOOK, False, 100, 200)
-MESSAGE = checks.Message('a@example.net', 'shop.example', 'large', 'delivered', 0, arrivals=[True], ends={'1': 'delivered'})
+MESSAGE = checks.Message('a@example.net', 'shop.example', 'large', 'delivered', arrivals=[True], ends={'1': 'delivered'})
 
 
 def status(moment, problems, standstill=0, exit_status=0, kinds=()):
