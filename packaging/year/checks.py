@@ -9,7 +9,7 @@ REPORTED_STANDSTILL_SECONDS = 40
 # Time after the end of a fault in which status can still name it.
 RECOVERY_SECONDS = 60
 # Bytes by which a data directory can differ without growth, because RocksDB and the Raft log reserve space in large steps.
-DISK_NOISE_BYTES = 8 << 20
+DISK_NOISE_BYTES = 4 << 20
 
 
 @dataclasses.dataclass
