@@ -74,7 +74,7 @@ final class ModuleRules {
               """
               api.. runtime.. config.. mail.. queue queue.control queue.model queue.operation
               queue.raft.auth queue.raft.member queue.recovery queue.replica queue.shard.row
-              delivery delivery.content delivery.dkim delivery.dns delivery.route delivery.tls
+              queue.store delivery delivery.content delivery.dkim delivery.dns delivery.route delivery.tls
               """),
           new Imports(
               "policy",
@@ -97,7 +97,7 @@ final class ModuleRules {
               """
               api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
               queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
-              queue.submit delivery delivery.dkim delivery.dns delivery.reply delivery.tls security
+              queue.store queue.submit delivery delivery.dkim delivery.dns delivery.reply delivery.tls security
               security.account security.auth security.domain security.secrets policy policy.hook policy.srs
               policy.suppression ingress ingress.http.server ingress.http.submission
               ingress.http.v1 ingress.http.v1.events ingress.json ingress.smtp ingress.submission
