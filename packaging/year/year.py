@@ -133,7 +133,9 @@ class Year:
             self.publish_records(machine, f'mailraft setup --hostname {machine.hostname} --to ada@example.net --wait 5m')
         self.shop, self.newsletter = (self.add_customer(each) for each in (customers.Shop, customers.Newsletter))
         first.run('mailraft secret set ledger', f'whsec_{secrets.token_hex(16)}')
-        first.run('cat >/srv/document.yaml && mailraft config apply --file /srv/document.yaml', first.run('mailraft config get') + WEBHOOK)
+        document = first.run('mailraft config get')
+        first.write('/srv/document.yaml', document + WEBHOOK)
+        first.run('mailraft config apply --file /srv/document.yaml')
         first.run('umask 077; head -c 32 /dev/urandom | base64 >~/backup.key')
         # The handbook asks for a copy of the settings in another place.
         shutil.copytree(self.machines[2].root / 'etc/mailraft', self.options.work / 'settings')
