@@ -71,10 +71,8 @@ public final class JsonErrorHandler implements ServerErrorHandler {
   }
 
   private static HttpData body(ErrorFormat format, ApiError apiError, String path) {
-    ObjectNode body = Json.tree(format.document(apiError, path));
-    if (!format.equals(ProblemDetails.FORMAT)) {
-      body.put("statusCode", apiError.status().code());
-    }
+    ObjectNode body =
+        Json.tree(format.document(apiError, path)).put("statusCode", apiError.status().code());
     if (format.equals(ErrorFormat.PLAIN) && apiError.status().equals(HttpStatus.NOT_FOUND)) {
       // The path can be one of the calls of Resend that we lack.
       body.setAll(Json.tree(ResendErrors.FORMAT.document(apiError, path)));
