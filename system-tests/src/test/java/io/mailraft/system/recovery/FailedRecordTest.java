@@ -148,7 +148,14 @@ class FailedRecordTest {
       assertThat(awaitPlan(node)).contains("Kind: outcomes", "The message is held");
       assertThat(run.cluster.nodes()).allMatch(NodeProcess::isAlive);
       absent.kill();
-      awaitPlan(node);
+      // When the last report of the killed node expires, there is no plan for some seconds.
+      Await.until(
+          TIMEOUT,
+          "a plan without the killed node",
+          () -> {
+            CommandResult plan = CommandResult.of(node, "shard", "skip-record", "shard-0");
+            return plan.status() == 2 && !plan.text().contains(absent.id());
+          });
       skip(node);
       run.cluster.startAll(TIMEOUT);
 
