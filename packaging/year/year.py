@@ -1,4 +1,4 @@
-"""Lets three nodes from the Debian package live through 400 days in about an hour; see docs/internals/testing.md.
+"""Lets three nodes from the Debian package live through 400 days; see docs/internals/testing.md.
 
 The operator in this script does only what the handbook asks for. Exits with 1 if a check has a finding."""
 import argparse
