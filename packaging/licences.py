@@ -49,8 +49,10 @@ HOLDERS = {
 # Then follow the project, its copyright holder, and the other works that its NOTICE attributes, as far as they are in these jars.
 ATTRIBUTIONS = [
     (r"com\.linecorp\.armeria:.*", "Armeria (https://armeria.dev)", "2015 LINE Corporation",
-     "Brave, Caffeine, completable-futures (Spotify), Eureka (Netflix), fastutil, Finagle and Twitter Commons (Twitter), gRPC and Guava "
-     "(Google), Helidon (Oracle), JCTools, json-minify (Kyle Simpson), Netty, OkHttp (Square), Reflections, RxJava, Spring Boot (Pivotal)"),
+     "Bouncy Castle, Brave (Zipkin.io), Caffeine (Ben Manes), completable-futures (Spotify), Eureka (Netflix), "
+     "fastutil (Sebastiano Vigna), Finagle and Twitter Commons (Twitter), GraphiQL, gRPC and Guava (Google), Helidon (Oracle), "
+     "JCTools (Nitsan Wakart), json-minify (Kyle Simpson), Logback (QOS.ch), Netty, OkHttp (Square), Reflections (ronmamo), RxJava, "
+     "Spring Boot (Pivotal)"),
     (r"io\.grpc:.*|.*:ratis-thirdparty-misc", "gRPC (https://grpc.io)", "2014 The gRPC Authors", "OkHttp (Square)"),
     (r"io\.netty:.*|.*:ratis-thirdparty-misc", "Netty (https://netty.io)", "2014 The Netty Project",
      "JSR-166 (its expert group, Doug Lea, Jason T. Greene), Base64 (Robert Harder), Webbit, SLF4J, Apache Harmony and Apache Commons Lang "
@@ -59,12 +61,13 @@ ATTRIBUTIONS = [
     (r"io\.perfmark:.*|.*:ratis-thirdparty-misc", "PerfMark (https://perfmark.io)", "2019 Google LLC", None),
     (r"io\.prometheus:.*", "Prometheus client for Java (https://prometheus.io)", "2012-2015 The Prometheus Authors",
      "software developed at Boxever Ltd. and at SoundCloud Ltd., and in the project Ocelli of Netflix Inc."),
-    (r".*:ratis-thirdparty-misc", "Dropwizard Metrics (https://metrics.dropwizard.io)", "Coda Hale and Yammer, Inc.",
-     "JSR-166 (its expert group, Doug Lea)"),
+    # Dropwizard Metrics has this notice in its LICENSE file.
+    (r".*:ratis-thirdparty-misc", "Dropwizard Metrics (https://metrics.dropwizard.io)",
+     "2010-2013 Coda Hale and Yammer, Inc., 2014-2020 Dropwizard Team", None),
     (r".*:jose4j", "jose4j (https://bitbucket.org/b_c/jose4j)", "2012-2015 Brian Campbell",
      "Apache Commons Codec and Apache Santuario (The Apache Software Foundation), JSON.simple"),
-    (r".*:swagger-ui", "Swagger UI (https://swagger.io)", "SmartBear Software Inc.", None),
-    (r"org\.jetbrains\.kotlin:.*", "Kotlin (https://kotlinlang.org)", "JetBrains s.r.o. and the authors of Kotlin", None),
+    (r".*:swagger-ui", "Swagger UI (https://swagger.io)", "2020-2021 SmartBear Software Inc.", None),
+    (r"org\.jetbrains\.kotlin:.*", "Kotlin (https://kotlinlang.org)", "JetBrains s.r.o and respective authors and developers", None),
     (r"software\.amazon\.cryptools:.*", "Amazon Corretto Crypto Provider and AWS-LC", "Amazon.com, Inc. or its affiliates", None),
 ]
 
@@ -72,14 +75,20 @@ PROTOBUF = ("Protocol Buffers", "BSD-3-Clause", "2008 Google Inc.")
 PUBLIC_SUFFIXES = ("the Public Suffix List (source: https://publicsuffix.org)", "MPL-2.0", None)
 ZSTANDARD = ("Zstandard", "BSD-3-Clause", "Meta Platforms, Inc. and affiliates")
 
-# Code of other projects inside a jar, which neither the SBOM nor the jar declares: name, licence and copyright holder.
+# Code of other projects inside a jar, whose licence neither Maven nor the jar declares: name, licence and copyright holder.
 EMBEDDED = {
     "AmazonCorrettoCryptoProvider": [
         ("AWS-LC, with code of OpenSSL", "OpenSSL", "1998-2011 The OpenSSL Project, 1995-1998 Eric Young"),
         ("code of BoringSSL", "ISC", "2015 Google Inc."),
         ("fiat-crypto", "MIT", "2015-2016 the fiat-crypto authors"),
     ],
-    "armeria": [("Bouncy Castle", "MIT", "The Legion of the Bouncy Castle Inc."), PUBLIC_SUFFIXES],
+    "armeria": [
+        ("Bouncy Castle", "MIT", "The Legion of the Bouncy Castle Inc."),
+        ("json-minify", "MIT", "2016 Kyle Simpson"),
+        ("code of Logback (source: https://github.com/line/armeria)", "EPL-1.0", "1999-2015 QOS.ch"),
+        ("Reflections", "WTFPL", None),
+        PUBLIC_SUFFIXES,
+    ],
     "guava": [PUBLIC_SUFFIXES],
     "jsr305": [("annotations of Java Concurrency in Practice", "CC-BY-2.5", "2005 Brian Goetz")],
     "mailraft-admin": [("htm", "Apache-2.0", None)],
@@ -95,7 +104,7 @@ EMBEDDED = {
         ("LevelDB", "BSD-3-Clause", "2011 The LevelDB Authors"),
         ("Snappy", "BSD-3-Clause", "2005 Google Inc."),
         ("LZ4 and xxHash", "BSD-2-Clause", "Yann Collet"),
-        ("zlib", "Zlib", "1995-2024 Jean-loup Gailly and Mark Adler"),
+        ("zlib", "Zlib", "1995-2026 Jean-loup Gailly and Mark Adler"),
         ("bzip2", "bzip2-1.0.6", "1996-2019 Julian R Seward"),
         ZSTANDARD,
     ],
