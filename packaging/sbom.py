@@ -17,10 +17,45 @@ import zipfile
 # Ratis has renamed the packages of these libraries. They have no pom.properties, so only its list of dependencies has their versions.
 RATIS_SHADED = re.compile(r" (io\.grpc|io\.perfmark|com\.google\.protobuf):([\w.-]+):\w+:(\S+)")
 
+# The Prometheus client has the version of Protocol Buffers in the name of the shaded package.
+PROMETHEUS_SHADED = re.compile(r"io/prometheus/metrics/shaded/com_google_protobuf_(\d+)_(\d+)_(\d+)/")
+
+# Other libraries without pom.properties inside a jar: the version of the jar that was checked, the source of the versions, and the
+# libraries. A Java library is "maven:group:name:version". A native library is "generic:vendor:product:version", with the names of its CPE.
+UNDECLARED = {
+    "AmazonCorrettoCryptoProvider": ("2.5.0", "version.properties in the jar", ["generic:amazon:aws_libcrypto:1.47.0"]),
+    "armeria": ("1.36.0", "the relocations in dependencies.toml of its source code", [
+        "maven:com.github.ben-manes.caffeine:caffeine:2.9.3",
+        "maven:com.google.guava:guava:33.5.0-jre",
+        "maven:com.spotify:completable-futures:0.3.6",
+        "maven:it.unimi.dsi:fastutil:8.5.18",
+        "maven:org.bouncycastle:bcpkix-jdk18on:1.83",
+        "maven:org.bouncycastle:bcprov-jdk18on:1.83",
+        "maven:org.bouncycastle:bcutil-jdk18on:1.83",
+        "maven:org.jctools:jctools-core:4.0.5",
+        "maven:org.reflections:reflections:0.9.11",
+    ]),
+    "byte-buddy": ("1.18.3", "the POM of byte-buddy-parent", ["maven:org.ow2.asm:asm:9.9.1", "maven:org.ow2.asm:asm-commons:9.9.1"]),
+    "jackson-core": ("2.23.1", "pom.xml in the jar", ["maven:ch.randelshofer:fastdoubleparser:2.0.1"]),
+    "netty-tcnative-boringssl-static": ("2.0.86.Final", "the manifest of the jar for Linux", ["generic:apache:portable_runtime:1.7.6"]),
+    "ratis-thirdparty-misc": ("1.1.0", "the strings in its native library tcnative", ["generic:apache:portable_runtime:1.7.5"]),
+    "rocksdbjni": ("11.14.0", "the strings in its native library", [
+        "generic:bzip:bzip2:1.0.8",
+        "generic:facebook:zstandard:1.5.7",
+        "generic:lz4_project:lz4:1.10.0",
+        "generic:zlib:zlib:1.4",
+    ]),
+    "zstd-jni": ("1.5.7-18", "the first part of its version", ["generic:facebook:zstandard:1.5.7"]),
+}
+
 
 def purl(path, version, **qualifiers):
     query = urllib.parse.urlencode(sorted(qualifiers.items()), quote_via=urllib.parse.quote)
     return f"pkg:{path}@{urllib.parse.quote(version)}" + (f"?{query}" if query else "")
+
+
+def cpe(vendor, product, version):
+    return f"cpe:2.3:a:{vendor}:{product}:{version}:*:*:*:*:*:*:*"
 
 
 def read_properties(text):
@@ -56,20 +91,36 @@ def remove_missing_jars(sbom, lib):
         sys.exit(f"packaging/sbom.py: the SBOM does not list {', '.join(unlisted)}; check the scope of the dependency")
 
 
+def undeclared_libraries(component):
+    if component["name"] not in UNDECLARED:
+        return []
+    version, source, libraries = UNDECLARED[component["name"]]
+    if version != component["version"]:
+        sys.exit(f"packaging/sbom.py: UNDECLARED describes {component['name']} {version}, but the package has {component['version']}; "
+                 f"update the entry from {source}")
+    return [tuple(each.split(":")) for each in libraries]
+
+
 def libraries_inside(component, jar, components):
-    """Returns group, name and version of the other libraries in a jar."""
+    """Returns package type, group, name and version of the other libraries in a jar."""
     found = set()
     with zipfile.ZipFile(jar) as archive:
+        has_shaded_code = any("/shaded/" in name for name in archive.namelist())
         for name in archive.namelist():
             if re.fullmatch(r"META-INF/maven/.+/pom\.properties", name):
                 pom = read_properties(archive.read(name).decode("latin-1"))
                 found.add((pom["groupId"], pom["artifactId"], pom["version"]))
+            elif protobuf := PROMETHEUS_SHADED.match(name):
+                found.add(("com.google.protobuf", "protobuf-java", ".".join(protobuf.groups())))
         if component["name"] == "ratis-thirdparty-misc":
             found.update(RATIS_SHADED.findall(archive.read("META-INF/DEPENDENCIES").decode()))
     if component["name"] == "mailraft-patched-ratis":
         version = next(each["version"] for each in components if each["name"] == "ratis-common")
         found.update(("org.apache.ratis", name, version) for name in ("ratis-server", "ratis-grpc"))
-    return sorted(each for each in found if each[1] != component["name"])
+    libraries = [("maven", *each) for each in found if each[1] != component["name"]] + undeclared_libraries(component)
+    if has_shaded_code and not libraries:
+        sys.exit(f"packaging/sbom.py: {jar.name} contains unknown shaded libraries; add them to UNDECLARED")
+    return sorted(libraries)
 
 
 def complete_program(sbom, lib, release, arch):
@@ -77,9 +128,14 @@ def complete_program(sbom, lib, release, arch):
     remove_missing_jars(sbom, lib)
     jars = list(sbom["components"])
     for jar in jars:
-        for group, name, version in libraries_inside(jar, lib / jar_name(jar), jars):
+        for package_type, group, name, version in libraries_inside(jar, lib / jar_name(jar), jars):
+            path = f"{package_type}/{group}/{name}"
+            if package_type == "maven":
+                identifiers = {"purl": purl(path, version, type="jar")}
+            else:
+                identifiers = {"purl": purl(path, version), "cpe": cpe(group, name, version)}
             add(sbom, jar, {"type": "library", "group": group, "name": name, "version": version,
-                            "description": f"inside {jar_name(jar)}", "purl": purl(f"maven/{group}/{name}", version, type="jar")})
+                            "description": f"inside {jar_name(jar)}", **identifiers})
     jdk = read_properties(pathlib.Path(release).read_text(encoding="utf-8"))
     version = jdk["JAVA_VERSION"]
     # Vulnerabilities of all builds of OpenJDK are published under the name of Oracle.
@@ -87,7 +143,7 @@ def complete_program(sbom, lib, release, arch):
         "type": "application", "name": "openjdk", "version": version, "supplier": {"name": jdk["IMPLEMENTOR"]},
         "description": f"Java runtime: modules of the JDK {jdk['JAVA_RUNTIME_VERSION']} for {arch}",
         "licenses": [{"expression": "GPL-2.0-only WITH Classpath-exception-2.0"}],
-        "purl": purl("generic/oracle/openjdk", version), "cpe": f"cpe:2.3:a:oracle:openjdk:{version}:*:*:*:*:*:*:*"})
+        "purl": purl("generic/oracle/openjdk", version), "cpe": cpe("oracle", "openjdk", version)})
 
 
 def complete_image(sbom, packages):
