@@ -1,6 +1,7 @@
 package io.mailraft.plugin;
 
 import java.net.InetAddress;
+import java.util.Optional;
 
 /**
  * Client that submits mail.
@@ -10,7 +11,7 @@ import java.net.InetAddress;
  * @param protocol protocol name, such as ESMTPSA or HTTP
  * @param helo name from EHLO or HELO; empty before it is known
  * @param account authenticated account; empty if none
- * @param tls TLS version and cipher; empty without TLS
+ * @param tls protection of the connection; empty without TLS
  */
 public record Client(
     String listener,
@@ -18,4 +19,13 @@ public record Client(
     String protocol,
     String helo,
     String account,
-    String tls) {}
+    Optional<Tls> tls) {
+
+  /**
+   * Parameters of a TLS session.
+   *
+   * @param version such as TLSv1.3
+   * @param cipher name of the cipher suite, such as TLS_AES_256_GCM_SHA384
+   */
+  public record Tls(String version, String cipher) {}
+}

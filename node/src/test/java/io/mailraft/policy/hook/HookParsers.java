@@ -10,12 +10,19 @@ import io.mailraft.plugin.Message;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 
 /** Calls the parsers of this package for the list in {@code ForeignParsers}. */
 public final class HookParsers {
 
   private static final Client CLIENT =
-      new Client("feeder", InetAddress.getLoopbackAddress(), "ESMTP", "client.example", "", "");
+      new Client(
+          "feeder",
+          InetAddress.getLoopbackAddress(),
+          "ESMTP",
+          "client.example",
+          "",
+          Optional.empty());
 
   private HookParsers() {}
 

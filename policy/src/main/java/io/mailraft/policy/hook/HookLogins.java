@@ -10,6 +10,7 @@ import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.Transport;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -72,7 +73,8 @@ public record HookLogins(Supplier<HookChain> hooks, BooleanSupplier loaded)
 
   private static AuthResult ask(
       HookChain chain, Credentials credentials, InetAddress address, Transport transport) {
-    Client client = new Client(transport.name(), address, transport.name(), "", "", "");
+    Client client =
+        new Client(transport.name(), address, transport.name(), "", "", Optional.empty());
     try {
       return switch (chain.authenticate(client, credentials)) {
         case LoginResult.Accepted(String account, List<String> domains, List<String> zones) ->

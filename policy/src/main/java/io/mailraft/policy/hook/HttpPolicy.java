@@ -110,14 +110,16 @@ final class HttpPolicy implements AutoCloseable {
 
   private static ObjectNode request(Event event, Client client) {
     ObjectNode request = request(event);
-    request
-        .putObject("client")
-        .put("listener", client.listener())
+    ObjectNode json = request.putObject("client");
+    json.put("listener", client.listener())
         .put("address", client.address().getHostAddress())
         .put("protocol", client.protocol())
         .put("helo", client.helo())
-        .put("account", client.account())
-        .put("tls", client.tls());
+        .put("account", client.account());
+    client
+        .tls()
+        .ifPresent(
+            tls -> json.putObject("tls").put("version", tls.version()).put("cipher", tls.cipher()));
     return request;
   }
 

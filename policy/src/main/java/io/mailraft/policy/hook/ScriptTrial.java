@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -56,7 +57,8 @@ public record ScriptTrial(
    * @throws IllegalArgumentException if an address is invalid
    */
   public static ScriptTrial run(String name, String code, Sample sample) throws ScriptException {
-    Client client = new Client("test", sample.address(), "ESMTP", "test", sample.account(), "");
+    Client client =
+        new Client("test", sample.address(), "ESMTP", "test", sample.account(), Optional.empty());
     MessageView message = new MessageView(message(client, sample));
     Map<String, String> decisions = new LinkedHashMap<>();
     for (Object event : Script.compile(name, code).events()) {

@@ -1,8 +1,6 @@
 package io.mailraft.policy.scan;
 
 import com.google.common.base.Splitter;
-import com.google.re2j.Matcher;
-import com.google.re2j.Pattern;
 import io.mailraft.config.hook.CheckResult;
 import io.mailraft.config.hook.CheckResult.Kind;
 import io.mailraft.config.hook.MilterAddress;
@@ -26,9 +24,6 @@ import java.util.stream.Collectors;
 
 /** Scanner that speaks the milter protocol. Each message has its own connection. */
 final class MilterScanner implements Scanner {
-  private static final Pattern TLS =
-      Pattern.compile("version=(?<version>[^ ]+) cipher=(?<cipher>.+)");
-
   private final MilterAddress address;
   private final String hostname;
 
@@ -141,10 +136,9 @@ final class MilterScanner implements Scanner {
       macros.put("{auth_type}", "PLAIN");
       macros.put("{auth_authen}", client.account());
     }
-    Matcher tls = TLS.matcher(client.tls());
-    if (tls.matches()) {
-      macros.put("{tls_version}", tls.group("version"));
-      macros.put("{cipher}", tls.group("cipher"));
+    if (client.tls().isPresent()) {
+      macros.put("{tls_version}", client.tls().get().version());
+      macros.put("{cipher}", client.tls().get().cipher());
     }
     return macros;
   }

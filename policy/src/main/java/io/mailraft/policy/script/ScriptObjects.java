@@ -28,7 +28,14 @@ final class ScriptObjects {
     object.put("protocol", object, client.protocol());
     object.put("helo", object, client.helo());
     object.put("account", object, client.account());
-    object.put("tls", object, client.tls());
+    client.tls().ifPresent(tls -> object.put("tls", object, tls(tls)));
+    return object;
+  }
+
+  private Scriptable tls(Client.Tls tls) {
+    Scriptable object = context.newObject(scope);
+    object.put("version", object, tls.version());
+    object.put("cipher", object, tls.cipher());
     return object;
   }
 

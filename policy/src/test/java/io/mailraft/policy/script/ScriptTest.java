@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
@@ -26,7 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Scripts and their limits. */
 class ScriptTest {
   private static final Client CLIENT =
-      new Client("feeder", InetAddress.getLoopbackAddress(), "ESMTP", "client", "ann", "");
+      new Client(
+          "feeder",
+          InetAddress.getLoopbackAddress(),
+          "ESMTP",
+          "client",
+          "ann",
+          Optional.of(new Client.Tls("TLSv1.3", "TLS_AES_256_GCM_SHA384")));
 
   private static final Pattern EXAMPLE =
       Pattern.compile("code: \\|\n(.*?)```|`(function [^`]+)`", Pattern.DOTALL);
@@ -53,6 +60,12 @@ class ScriptTest {
     assertThatThrownBy(() -> sender("return refuse(250, '2.0.0', 'ok')"))
         .hasMessageContaining("policy:2")
         .hasMessageContaining("expected 400 to 599");
+  }
+
+  @Test
+  void the_tls_of_a_client_has_the_fields_that_events_have() throws Exception {
+    assertThat(value("client.tls.version + ' ' + client.tls.cipher"))
+        .isEqualTo("TLSv1.3 TLS_AES_256_GCM_SHA384");
   }
 
   @Test

@@ -1,7 +1,6 @@
 package io.mailraft.ingress.http.v1.events;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import com.google.common.base.Splitter;
 import io.mailraft.api.EventNames;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.Attempt;
@@ -11,6 +10,8 @@ import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.log.ZoneSkip;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.ingress.submission.ClientInfo;
+import io.mailraft.plugin.Client;
 import io.mailraft.policy.suppression.AutomaticSuppression;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
@@ -24,7 +25,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -33,11 +33,6 @@ import java.util.function.Supplier;
 public final class EventJson {
   private static final Set<EventKind> BOUNCES =
       Set.of(EventKind.EVENT_BOUNCED, EventKind.EVENT_EXPIRED, EventKind.EVENT_BOUNCE_REPORTED);
-
-  /**
-   * Parser of the TLS in an envelope, like {@code version=TLSv1.3 cipher=TLS_AES_256_GCM_SHA384}.
-   */
-  private static final Splitter.MapSplitter TLS_WORDS = Splitter.on(' ').withKeyValueSeparator('=');
 
   private final Supplier<ClusterState> cluster;
 
@@ -227,11 +222,11 @@ public final class EventJson {
     text(json, "helo", envelope.getHelo());
     text(json, "protocol", envelope.getProtocol());
     text(json, "user", MessageOwner.userName(envelope));
-    if (!envelope.getTls().isEmpty()) {
+    Optional<Client.Tls> tls = ClientInfo.tlsOf(envelope.getTls());
+    if (tls.isPresent()) {
       json.writeObjectFieldStart("tls");
-      for (Map.Entry<String, String> word : TLS_WORDS.split(envelope.getTls()).entrySet()) {
-        json.writeStringField(word.getKey(), word.getValue());
-      }
+      json.writeStringField("version", tls.get().version());
+      json.writeStringField("cipher", tls.get().cipher());
       json.writeEndObject();
     }
     text(json, "messageId", envelope.getMessageId());
