@@ -133,10 +133,12 @@ public final class DomainMonitor {
         .write(List.of(NAMESPACE.put(domain, before, last.map(Row::revision).orElse(0L))))) {
       return false;
     }
+    List<Finding> findings = check.check(domain, Optional.empty());
     List<Finding> failures =
-        check.check(domain, Optional.empty()).stream()
-            .filter(finding -> finding.status() == Finding.Status.FAIL)
-            .toList();
+        findings.stream().filter(finding -> finding.status() == Finding.Status.FAIL).toList();
+    if (failures.isEmpty() && findings.stream().anyMatch(Finding::hasFailedLookup)) {
+      return true; // The record that was wrong can be one of those that got no answer.
+    }
     String result = failures.isEmpty() ? PASSED : FAILED;
     if (!result.equals(before)) {
       queue.entries().put(NAMESPACE, domain, result);

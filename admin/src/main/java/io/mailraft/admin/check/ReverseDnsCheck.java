@@ -126,7 +126,7 @@ final class ReverseDnsCheck {
 
   /** Returns the finding for a lookup that failed. */
   static Finding failed(String topic, DnsFailureException e) {
-    return Finding.warn(
+    return Finding.failedLookup(
         topic,
         "not checked: " + e.getMessage(),
         "If receivers cannot look it up either, they defer the mail.");

@@ -125,7 +125,7 @@ final class SpfCheck {
     String text = "the record of " + domain + " cannot be evaluated: " + outcome.problem();
     return outcome.result() == SpfResult.PERMERROR
         ? Finding.fail(TOPIC, text, "Receivers ignore the record, as if there were none.")
-        : Finding.warn(TOPIC, text, "Receivers defer the mail while the lookup fails.");
+        : Finding.failedLookup(TOPIC, text, "Receivers defer the mail while the lookup fails.");
   }
 
   private static Finding lookups(String domain, SpfEvaluation.Outcome outcome) {

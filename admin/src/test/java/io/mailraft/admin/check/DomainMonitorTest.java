@@ -2,11 +2,14 @@ package io.mailraft.admin.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.admin.check.dns.DnsFailureException;
+import io.mailraft.admin.check.dns.DnsLookups;
 import io.mailraft.admin.check.dns.ZoneData;
 import io.mailraft.api.link.Explain;
 import io.mailraft.api.link.Explained;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
+import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
@@ -59,9 +62,10 @@ class DomainMonitorTest {
   void a_domain_in_use_is_checked_daily_and_a_failure_is_an_event(@TempDir Path directory)
       throws Exception {
     AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+    AtomicReference<DnsLookups> dns = new AtomicReference<>(ZoneData.of(""));
     DomainCheck check =
         new DomainCheck(
-            () -> ZoneData.of(""),
+            dns::get,
             domain ->
                 BlockedCheck.direct(
                     domain,
@@ -69,7 +73,7 @@ class DomainMonitorTest {
                         ? List.of()
                         : List.of(
                             new SenderSource("node: n1", ADDRESS, "mail.example.com", "default")),
-                    List.of()));
+                    List.of(DkimCheckTest.newKey(KeyAlgorithm.RSA))));
     SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     try (Queue queue = LoneQueue.open(directory)) {
       DomainMonitor monitor =
@@ -102,6 +106,13 @@ class DomainMonitorTest {
 
         monitor.onChecked("example.com", check.check("example.com", Optional.empty()));
         assertThat(monitor.failed(10)).containsExactly("example.com");
+        dns.set(
+            (name, _) -> {
+              throw new DnsFailureException("no answer for " + name);
+            });
+        assertThat(DomainCheck.failed(check.check("example.com", Optional.empty()))).isFalse();
+        monitor.round();
+        assertThat(monitor.failed(10)).as("without name servers").containsExactly("example.com");
         monitor.onChecked("example.com", List.of());
         assertThat(monitor.failed(10)).isEmpty();
       }
