@@ -98,6 +98,18 @@ class QuietTimesTest {
   }
 
   @Test
+  void the_only_message_of_a_small_sender_is_named_with_its_reply() throws Exception {
+    try (TestNode node = builder().start(LATE_RETRY + "zones: { default: {} }\n")) {
+      node.dns().servfail("example.net");
+      var _ = defer(node, "example.net", 1);
+
+      ahead = Duration.ofMinutes(1);
+      node.awaitProblem("info standstill: New mail of zone default was deferred");
+      assertThat(node.problems()).singleElement().asString().contains("SERVFAIL");
+    }
+  }
+
+  @Test
   void a_standstill_of_queued_mail_names_the_limit_that_it_waits_for() throws Exception {
     try (TestNode node = builder().start("receivers: { example.net: { rate: 1/day } }\n")) {
       for (int i = 0; i < 7; i++) {

@@ -10,8 +10,10 @@ import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.selection.Backlog;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.queue.traffic.TrafficHistory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +49,12 @@ final class Standstills {
   private final QueueAdministration queue;
   private final WaitingReasons reasons;
 
-  private record Standstill(String zone, long waiting, Backlog.Waiting example) {}
+  /**
+   * Waiting mail of a zone.
+   *
+   * @param isSmall whether so little mail has failed that all of it can have bad addresses
+   */
+  private record Standstill(String zone, long waiting, Backlog.Waiting example, boolean isSmall) {}
 
   Standstills(QueueAdministration queue) {
     this.queue = queue;
@@ -56,16 +63,22 @@ final class Standstills {
 
   /** Returns a problem for each standstill that the known problems do not explain. */
   List<Problem> find(QueueTally tally, List<Problem> known) {
-    List<CompletableFuture<Optional<Problem>>> found = new ArrayList<>();
+    List<Standstill> all = new ArrayList<>();
     for (Map.Entry<String, Backlog> each : tally.backlogs().entrySet()) {
       String zone = each.getKey();
       Backlog backlog = each.getValue();
-      Optional<Backlog.Waiting> example = backlog.standstill(queue.traffic().lastDelivery(zone));
-      if (example.isPresent() && found.size() < LISTED_MAX) {
-        Standstill mail = new Standstill(zone, backlog.dueCount(), example.get());
-        found.add(reason(mail.example()).thenApply(reason -> problem(mail, reason, known)));
-      }
+      TrafficHistory.LastDelivery last = queue.traffic().lastDelivery(zone);
+      Optional<Backlog.Waiting> ofMany = backlog.standstill(last);
+      Optional<Backlog.Waiting> example = ofMany.or(() -> backlog.newFailure(last));
+      example.ifPresent(
+          one -> all.add(new Standstill(zone, backlog.dueCount(), one, ofMany.isEmpty())));
     }
+    List<CompletableFuture<Optional<Problem>>> found =
+        all.stream()
+            .sorted(Comparator.comparing(Standstill::isSmall))
+            .limit(LISTED_MAX)
+            .map(mail -> reason(mail.example()).thenApply(reason -> problem(mail, reason, known)))
+            .toList();
     return found.stream().map(CompletableFuture::join).flatMap(Optional::stream).toList();
   }
 
@@ -85,9 +98,12 @@ final class Standstills {
     }
     return Optional.of(
         Problem.newBuilder()
-            .setSeverity("warning")
+            .setSeverity(mail.isSmall() ? "info" : "warning")
             .setKind("standstill")
-            .setText("Mail of zone " + mail.zone() + " stands still")
+            .setText(
+                mail.isSmall()
+                    ? "New mail of zone " + mail.zone() + " was deferred, and none has left since"
+                    : "Mail of zone " + mail.zone() + " stands still")
             .setCause(reason.getPhase() + ": " + reason.getDetail())
             .setRemedy(remedy(mail, reason))
             .setZone(mail.zone())
@@ -102,7 +118,7 @@ final class Standstills {
             .filter(each -> each.getZone().equals(mail.zone()))
             .mapToLong(Problem::getDeliveries)
             .sum();
-    return mail.waiting() - counted < Backlog.DELIVERIES_MIN;
+    return mail.waiting() - counted < (mail.isSmall() ? 1 : Backlog.DELIVERIES_MIN);
   }
 
   private static boolean explains(Problem problem, Standstill mail, WaitReason reason) {

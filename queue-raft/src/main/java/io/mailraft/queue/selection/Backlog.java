@@ -44,6 +44,11 @@ public final class Backlog {
   private long untriedCount;
   private long dueCount;
 
+  /** Of the deliveries that have failed, the one that became due last. */
+  private Optional<Waiting> newestFailed = Optional.empty();
+
+  private long newestFailedStartMillis;
+
   /**
    * An open delivery.
    *
@@ -79,6 +84,10 @@ public final class Backlog {
       untried = untried.or(() -> Optional.of(waiting));
       return;
     }
+    if (startMillis >= newestFailedStartMillis) {
+      newestFailedStartMillis = startMillis;
+      newestFailed = Optional.of(waiting);
+    }
     keep(failures, delivery.getFirstMillis(), OLDER_MAX);
     if (delivery.getFirstMillis() >= lastFailedMillis) {
       lastFailedMillis = delivery.getFirstMillis();
@@ -100,6 +109,14 @@ public final class Backlog {
   /** Returns the number of deliveries, except those that are scheduled for a later time. */
   public long dueCount() {
     return dueCount;
+  }
+
+  /**
+   * Returns a typical delivery if mail that is newer than the last delivery of the zone has failed.
+   * Without a {@link #standstill}, this mail is too little to tell an outage from bad addresses.
+   */
+  public Optional<Waiting> newFailure(TrafficHistory.LastDelivery last) {
+    return newestFailed.filter(_ -> newestFailedStartMillis > last.millis());
   }
 
   /** Returns a typical delivery if the mail stands still. */

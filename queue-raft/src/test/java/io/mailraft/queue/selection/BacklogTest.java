@@ -59,6 +59,15 @@ class BacklogTest {
   }
 
   @Test
+  void a_single_failure_counts_only_until_the_next_delivery() {
+    Backlog backlog = of(1, failed(ago(60)), ago(90));
+
+    assertThat(backlog.newFailure(delivered(100))).map(Backlog.Waiting::reply).contains(TIMEOUT);
+    assertThat(backlog.newFailure(delivered(80))).isEmpty();
+    assertThat(of(1, StoredDelivery.newBuilder(), ago(90)).newFailure(delivered(100))).isEmpty();
+  }
+
+  @Test
   void an_outage_in_the_middle_of_a_campaign_is_a_standstill_for_all_of_its_retries() {
     assertThat(of(100, failed(ago(89_000)), ago(90_000)).standstill(delivered(89_030))).isPresent();
   }
