@@ -68,6 +68,7 @@ final class ProblemFinder {
       List.of(
           "no-majority",
           "shard-out",
+          "election",
           "node-down",
           "node-sick",
           "node-not-ready",
@@ -202,6 +203,15 @@ final class ProblemFinder {
                       stoppedShard(shard, WARNING).orElseGet(() -> shardOut(shard, unreachable))));
     } else if (leaderless.stream().allMatch(group -> stoppedShard(group, CRITICAL).isPresent())) {
       leaderless.forEach(shard -> stoppedShard(shard, CRITICAL).ifPresent(problems::add));
+    } else if (queue.health().expectsLeaders()) {
+      problems.add(
+          problem(
+                  WARNING,
+                  "election",
+                  "Mail waits while the nodes elect a leader",
+                  "usually, a node has just started or stopped",
+                  "wait a few seconds")
+              .build());
     } else {
       problems.add(
           problem(
@@ -209,7 +219,7 @@ final class ProblemFinder {
                   "no-majority",
                   "The nodes have no majority, so no mail is accepted",
                   unreachable.isEmpty()
-                      ? "an election is in progress"
+                      ? "the nodes have not elected a leader"
                       : "not reachable: " + String.join(", ", unreachable),
                   "start the missing nodes; a majority must be running"
                       + (groups.getFirst().leader().isEmpty()
@@ -251,8 +261,8 @@ final class ProblemFinder {
                     .build());
   }
 
-  private static boolean isMajority(Problem problem) {
-    return problem.getKind().equals("no-majority");
+  private static boolean isOfLeaders(Problem problem) {
+    return problem.getKind().equals("no-majority") || problem.getKind().equals("election");
   }
 
   private void addNodes(NodeQuestions.Answers answers, List<Problem> problems) {
@@ -296,7 +306,7 @@ final class ProblemFinder {
               String reason = answer.getNotReady();
               if (!reason.isEmpty()
                   && queue.health().reports().faults(node).isEmpty()
-                  && problems.stream().noneMatch(ProblemFinder::isMajority)) {
+                  && problems.stream().noneMatch(ProblemFinder::isOfLeaders)) {
                 problems.add(
                     problem(
                             WARNING,

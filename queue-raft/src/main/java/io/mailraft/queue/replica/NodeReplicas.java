@@ -143,7 +143,11 @@ public final class NodeReplicas implements AutoCloseable {
   private final CurrentMembers members;
   private final ShardAvailability availability =
       new ShardAvailability(
-          this::reachesMajority, shardGroups, this::isUnreachable, System::nanoTime);
+          this::reachesMajority,
+          this::hasControlLeader,
+          shardGroups,
+          this::isUnreachable,
+          System::nanoTime);
   private final QueueTimer timer = new QueueTimer();
   private final PeriodicTasks tasks;
   private final RaftHost host;
@@ -809,8 +813,12 @@ public final class NodeReplicas implements AutoCloseable {
     return availability;
   }
 
+  private boolean hasControlLeader() {
+    return groups.getFirst().leader().isPresent();
+  }
+
   private boolean reachesMajority() {
-    if (groups.getFirst().leader().isPresent()) {
+    if (hasControlLeader()) {
       return true;
     }
     Set<String> nodes = members.addresses().keySet();

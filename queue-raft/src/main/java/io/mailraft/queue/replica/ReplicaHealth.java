@@ -39,6 +39,15 @@ public final class ReplicaHealth {
     return replicas.unreachableNodes();
   }
 
+  /**
+   * Returns whether an ordinary election explains the groups that have no leader: most nodes can be
+   * reached, and no group has lacked its leader for longer than an election takes.
+   */
+  public boolean expectsLeaders() {
+    return 2 * unreachableNodes().size() < replicas.members().addresses().size()
+        && !replicas.availability().isAnyGroupOut();
+  }
+
   /** Returns the names of the shards that have had no leader for longer than an election takes. */
   public List<String> shardsOut() {
     return replicas.availability().out().stream()

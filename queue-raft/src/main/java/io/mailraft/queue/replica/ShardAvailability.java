@@ -25,12 +25,14 @@ public final class ShardAvailability {
   public static final Duration ELECTION_MAX = Duration.ofSeconds(10);
 
   private final BooleanSupplier reachesMajority;
+  private final BooleanSupplier hasControlLeader;
   private final List<RaftGroupHandle> shards;
   private final Predicate<String> isUnreachable;
   private final LongSupplier nanoClock;
   private final Map<Integer, Long> leaderlessSinceNanos = new HashMap<>();
 
   private OptionalLong cutOffSinceNanos = OptionalLong.empty();
+  private OptionalLong noControlLeaderSinceNanos = OptionalLong.empty();
 
   /** Shards that have had a leader since the start of this node. */
   private final Set<Integer> started = new HashSet<>();
@@ -44,10 +46,12 @@ public final class ShardAvailability {
    */
   ShardAvailability(
       BooleanSupplier reachesMajority,
+      BooleanSupplier hasControlLeader,
       List<RaftGroupHandle> shards,
       Predicate<String> isUnreachable,
       LongSupplier nanoClock) {
     this.reachesMajority = reachesMajority;
+    this.hasControlLeader = hasControlLeader;
     this.shards = shards;
     this.isUnreachable = isUnreachable;
     this.nanoClock = nanoClock;
@@ -55,11 +59,8 @@ public final class ShardAvailability {
 
   /** Called periodically. Does not block. */
   synchronized void watch() {
-    if (reachesMajority.getAsBoolean()) {
-      cutOffSinceNanos = OptionalLong.empty();
-    } else if (cutOffSinceNanos.isEmpty()) {
-      cutOffSinceNanos = OptionalLong.of(nanoClock.getAsLong());
-    }
+    cutOffSinceNanos = falseSince(reachesMajority, cutOffSinceNanos);
+    noControlLeaderSinceNanos = falseSince(hasControlLeader, noControlLeaderSinceNanos);
     for (int shard = 0; shard < shards.size(); shard++) {
       if (shards.get(shard).leader().isPresent()) {
         started.add(shard);
@@ -68,6 +69,22 @@ public final class ShardAvailability {
         leaderlessSinceNanos.putIfAbsent(shard, nanoClock.getAsLong());
       }
     }
+  }
+
+  private OptionalLong falseSince(BooleanSupplier condition, OptionalLong sinceNanos) {
+    return condition.getAsBoolean()
+        ? OptionalLong.empty()
+        : OptionalLong.of(sinceNanos.orElseGet(nanoClock));
+  }
+
+  private boolean isLongerThanElection(OptionalLong sinceNanos) {
+    return sinceNanos.isPresent()
+        && nanoClock.getAsLong() - sinceNanos.getAsLong() >= ELECTION_MAX.toNanos();
+  }
+
+  /** Returns whether the control group or a shard has had no leader for {@link #ELECTION_MAX}. */
+  synchronized boolean isAnyGroupOut() {
+    return isLongerThanElection(noControlLeaderSinceNanos) || !out().isEmpty();
   }
 
   /** Returns whether the leader of a shard is known, and can be reached. */
@@ -107,9 +124,7 @@ public final class ShardAvailability {
    * #ELECTION_MAX}. That majority may recover a shard whose replicas are with this node.
    */
   public synchronized boolean isCutOff() {
-    return cutOffSinceNanos.isPresent()
-        && !reachesMajority.getAsBoolean()
-        && nanoClock.getAsLong() - cutOffSinceNanos.getAsLong() >= ELECTION_MAX.toNanos();
+    return isLongerThanElection(cutOffSinceNanos) && !reachesMajority.getAsBoolean();
   }
 
   /** Returns the numbers of the shards that are out. */

@@ -2,7 +2,12 @@ package io.mailraft.system.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.admin.ListProblemsRequest;
+import io.mailraft.api.admin.Problem;
+import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.VerifyStateResponse;
+import io.mailraft.api.client.AdminClient;
+import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.ops.cluster.VerifyStateCommand;
 import io.mailraft.system.delivery.QuotaTest;
@@ -158,6 +163,20 @@ public final class ClusterRun implements AutoCloseable {
 
   public NodeProcess leader() throws Exception {
     return cluster.awaitLeader(SHARD, TIMEOUT);
+  }
+
+  /** Returns the problems that {@code mailraft status} shows at a node. */
+  public static List<Problem> problems(NodeProcess node) {
+    try (AdminClient admin = node.adminClient()) {
+      return admin
+          .call(
+              TrafficGrpc.getListProblemsMethod(),
+              ListProblemsRequest.getDefaultInstance(),
+              TIMEOUT)
+          .getProblemsList();
+    } catch (AdminException e) {
+      throw new AssertionError("no list of problems", e);
+    }
   }
 
   public NodeProcess follower() throws Exception {

@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.DocumentsGrpc;
-import io.mailraft.api.admin.ListProblemsRequest;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.QueueAdminGrpc;
-import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.admin.ZoneServer;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminRefusedException;
@@ -280,19 +278,7 @@ class BlockedNodeTest {
   }
 
   private List<String> problems() {
-    try (AdminClient admin = cluster.node("n1").adminClient()) {
-      return admin
-          .call(
-              TrafficGrpc.getListProblemsMethod(),
-              ListProblemsRequest.getDefaultInstance(),
-              ClusterRun.TIMEOUT)
-          .getProblemsList()
-          .stream()
-          .map(Problem::getText)
-          .toList();
-    } catch (UnreachableException | AdminRefusedException e) {
-      throw new AssertionError("no list of problems", e);
-    }
+    return ClusterRun.problems(cluster.node("n1")).stream().map(Problem::getText).toList();
   }
 
   private long logLines(String text) {

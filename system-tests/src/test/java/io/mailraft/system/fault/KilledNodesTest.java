@@ -7,6 +7,7 @@ import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.PauseAtFinalDot;
 import io.mailraft.system.cluster.UsesThreeNodes;
+import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LoadClient;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
@@ -15,9 +16,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,6 +81,22 @@ class KilledNodesTest {
       session.quit();
     }
     run.settle();
+  }
+
+  @Test
+  void an_election_is_not_reported_as_a_lost_majority() throws Exception {
+    NodeProcess leader = run.leader();
+    NodeProcess follower = run.follower();
+    Set<String> kinds = new HashSet<>();
+    leader.kill();
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "the killed node is reported",
+        () -> {
+          ClusterRun.problems(follower).forEach(problem -> kinds.add(problem.getKind()));
+          return kinds.contains("node-down");
+        });
+    assertThat(kinds).doesNotContain("no-majority");
   }
 
   @Test

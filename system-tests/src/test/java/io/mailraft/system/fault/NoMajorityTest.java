@@ -80,6 +80,7 @@ class NoMajorityTest {
             ClusterRun.TIMEOUT,
             "the node reports that it is not ready",
             () -> run.cluster.httpStatus(remaining, "/readyz") == 503);
+        assertThat(ClusterRun.problems(remaining).getFirst().getKind()).isEqualTo("no-majority");
         assertRefusalsAreLogged(remaining, earlierLines);
         assertThat(CommandResult.expect(0, remaining, "why", "none@b.example"))
             .contains("503 NoMajority", "no answer from " + leader.id());
