@@ -65,7 +65,7 @@ def of_nodes(*nodes):
     """Returns a test for the problems of nodes that are missing, or are catching up."""
     def is_effect(problem):
         is_behind = problem['kind'] == 'node-sick' and 'replica-behind' in problem['text']
-        return (is_behind or of_kind('node-down', 'node-not-ready')(problem)) and problem.get('node') in nodes
+        return of_kind('election')(problem) or (is_behind or of_kind('node-down', 'node-not-ready')(problem)) and problem.get('node') in nodes
     return is_effect
 
 
@@ -325,6 +325,9 @@ class Year:
             self.next_day()
             self.shop.send(self.internet.recipients(3 * RECEIPTS, [kind for kind in PROMPT_KINDS if kind.name == 'small']))
             self.watch_for(OUTAGE_SECONDS)
+        # The cause is gone, but deferred mail still waits for its retry. The jump saves most of that time.
+        self.watch_for(3 * STATUS_SECONDS)
+        self.clock.jump(SHORT_JUMP_SECONDS)
         self.await_mail()
 
     def both_name_servers_fail(self):
