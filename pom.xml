@@ -68,7 +68,7 @@
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.50.0</errorprone.version>
     <fastcsv.version>4.4.0</fastcsv.version>
-    <google-java-format.version>1.35.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <!-- No newer grpc-okhttp resolves. -->
     <grpc.version>1.84.0</grpc.version>
     <gson.version>2.15.0</gson.version>

@@ -49,11 +49,10 @@ final class PatchMain {
       Path patches = Path.of(arguments[1]);
       Map<String, String> sources = read(Path.of(arguments[0]), patches.resolve("SHA256SUMS"));
       edits(patches, List.of(arguments).subList(3, arguments.length))
-          .forEach(
-              (file, edits) -> {
-                require(sources.containsKey(file), edits.getFirst().patch() + ": no file " + file);
-                sources.put(file, apply(file, sources.get(file), edits));
-              });
+          .forEach((file, edits) -> {
+            require(sources.containsKey(file), edits.getFirst().patch() + ": no file " + file);
+            sources.put(file, apply(file, sources.get(file), edits));
+          });
       write(sources, Path.of(arguments[2]));
     } catch (IllegalArgumentException e) {
       System.err.println("cannot patch Ratis: " + e.getMessage());

@@ -140,15 +140,14 @@ final class AccessInterceptor implements ServerInterceptor {
     if (refusals.add(caller.name()) <= REFUSALS_MAX) {
       Thread.ofVirtual()
           .name("audit-refusal")
-          .start(
-              () ->
-                  audit.add(
-                      new AuditLog.Entry(
-                          caller,
-                          method,
-                          Empty.getDefaultInstance(),
-                          Optional.empty(),
-                          Optional.of("refused: the role is missing"))));
+          .start(() ->
+              audit.add(
+                  new AuditLog.Entry(
+                      caller,
+                      method,
+                      Empty.getDefaultInstance(),
+                      Optional.empty(),
+                      Optional.of("refused: the role is missing"))));
     }
   }
 

@@ -217,14 +217,13 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
           settings()
               .webhooks()
               .endpoints()
-              .forEach(
-                  (endpoint, webhook) -> {
-                    if (webhook.events().accounts().contains(name)) {
-                      response.addNotices(
-                          "The webhook %s of the cluster document would get the events of a later account %s; remove it."
-                              .formatted(endpoint, name));
-                    }
-                  });
+              .forEach((endpoint, webhook) -> {
+                if (webhook.events().accounts().contains(name)) {
+                  response.addNotices(
+                      "The webhook %s of the cluster document would get the events of a later account %s; remove it."
+                          .formatted(endpoint, name));
+                }
+              });
           return response.addNotices(holdMail(id)).build();
         });
   }
@@ -370,12 +369,11 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
                 "both the account " + account + " and all sessions are given; choose one");
           }
           ConsoleSessions.Ended ended =
-              sessions.endAll(
-                  session ->
-                      request.getAll()
-                          || (session.getOperator()
-                              ? account.isEmpty()
-                              : AsciiCase.equal(session.getAccount(), account)));
+              sessions.endAll(session ->
+                  request.getAll()
+                      || (session.getOperator()
+                          ? account.isEmpty()
+                          : AsciiCase.equal(session.getAccount(), account)));
           return EndSessionsResponse.newBuilder()
               .setSessions(ended.sessions())
               .setLogins(ended.logins())

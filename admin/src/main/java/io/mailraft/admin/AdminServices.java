@@ -27,32 +27,28 @@ public final class AdminServices {
 
   /** Returns the services for clients that have the token of the node. */
   public List<ServerServiceDefinition> onAdminPort() {
-    return intercepted(
-        (context, headers) ->
-            Caller.onAdminPort(clientName(headers), context.remoteAddress().getAddress()));
+    return intercepted((context, headers) ->
+        Caller.onAdminPort(clientName(headers), context.remoteAddress().getAddress()));
   }
 
   /** Returns the services for clients that have an account. Others get UNAUTHENTICATED. */
   public List<ServerServiceDefinition> forAccounts() {
-    return intercepted(
-        (context, _) ->
-            Account.of(context)
-                .map(account -> Caller.of(account, context.clientAddress()))
-                .orElseThrow(
-                    () ->
-                        Status.UNAUTHENTICATED
-                            .withDescription("the admin API requires an account")
-                            .asRuntimeException()));
+    return intercepted((context, _) ->
+        Account.of(context)
+            .map(account -> Caller.of(account, context.clientAddress()))
+            .orElseThrow(() ->
+                Status.UNAUTHENTICATED
+                    .withDescription("the admin API requires an account")
+                    .asRuntimeException()));
   }
 
   private List<ServerServiceDefinition> intercepted(AccessInterceptor.Identification callers) {
     return services.stream()
         .map(BindableService::bindService)
-        .map(
-            service ->
-                ServerInterceptors.intercept(
-                    service,
-                    new AccessInterceptor(service.getServiceDescriptor(), callers, audit, data)))
+        .map(service ->
+            ServerInterceptors.intercept(
+                service,
+                new AccessInterceptor(service.getServiceDescriptor(), callers, audit, data)))
         .toList();
   }
 

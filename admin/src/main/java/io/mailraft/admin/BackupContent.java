@@ -85,10 +85,8 @@ public final class BackupContent implements BackupWriter.Output {
     encoder.end(
         end.toBuilder().addAllSecretsKeys(secretsKeys).build(),
         hashed ->
-            key.map(
-                    used ->
-                        ByteString.copyFrom(
-                            mac(used, header.getSecretsKey(), hashed).orElseThrow()))
+            key.map(used ->
+                    ByteString.copyFrom(mac(used, header.getSecretsKey(), hashed).orElseThrow()))
                 .orElse(ByteString.EMPTY));
     parts.accept(encoder.take());
   }

@@ -101,26 +101,22 @@ final class BackupHistory {
       Duration limit = intervals.get(intervals.size() / 2).multipliedBy(2).plus(SLACK);
       return Optional.of(times.getLast())
           .filter(last -> last.plus(limit).isBefore(now))
-          .map(
-              last ->
-                  HealthProblem.ofCluster(
-                      Kind.BACKUP,
-                      Severity.WARNING,
-                      "A backup is overdue: the last one is from " + last,
-                      "earlier backups were made more often",
-                      "run \"mailraft backup DIRECTORY\", and repair the job that runs it"));
+          .map(last ->
+              HealthProblem.ofCluster(
+                  Kind.BACKUP,
+                  Severity.WARNING,
+                  "A backup is overdue: the last one is from " + last,
+                  "earlier backups were made more often",
+                  "run \"mailraft backup DIRECTORY\", and repair the job that runs it"));
     }
     return (times.isEmpty() ? firstKey : Optional.of(times.getLast()))
         .filter(since -> since.plus(UNSAVED_MAX).isBefore(now))
-        .map(
-            since ->
-                HealthProblem.ofCluster(
-                    Kind.BACKUP,
-                    Severity.INFO,
-                    times.isEmpty()
-                        ? "No backup has been made"
-                        : "The last backup is from " + since,
-                    "accounts, DKIM keys and the suppression list are lost with the disks",
-                    "run \"mailraft backup DIRECTORY\" each day"));
+        .map(since ->
+            HealthProblem.ofCluster(
+                Kind.BACKUP,
+                Severity.INFO,
+                times.isEmpty() ? "No backup has been made" : "The last backup is from " + since,
+                "accounts, DKIM keys and the suppression list are lost with the disks",
+                "run \"mailraft backup DIRECTORY\" each day"));
   }
 }

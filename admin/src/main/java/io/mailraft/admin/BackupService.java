@@ -97,28 +97,26 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
     call.setOnCancelHandler(ready::release);
     Thread.ofVirtual()
         .name("backup")
-        .start(
-            () -> {
-              try {
-                write(request.getQueue(), outdated, call, ready);
-              } catch (CancelledException _) {
-                LOG.info("backup cancelled by its client");
-              } catch (IOException | StoreException e) {
-                LOG.warn("backup failed", e);
-                call.onError(
-                    error(Status.UNAVAILABLE, "the backup failed; repeat it: " + e.getMessage()));
-              } catch (RuntimeException e) {
-                LOG.error("backup failed", e);
-                call.onError(
-                    error(
-                        Status.INTERNAL,
-                        "internal error; see the log of node " + config.node().id()));
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              } finally {
-                backups.release();
-              }
-            });
+        .start(() -> {
+          try {
+            write(request.getQueue(), outdated, call, ready);
+          } catch (CancelledException _) {
+            LOG.info("backup cancelled by its client");
+          } catch (IOException | StoreException e) {
+            LOG.warn("backup failed", e);
+            call.onError(
+                error(Status.UNAVAILABLE, "the backup failed; repeat it: " + e.getMessage()));
+          } catch (RuntimeException e) {
+            LOG.error("backup failed", e);
+            call.onError(
+                error(
+                    Status.INTERNAL, "internal error; see the log of node " + config.node().id()));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          } finally {
+            backups.release();
+          }
+        });
   }
 
   /**

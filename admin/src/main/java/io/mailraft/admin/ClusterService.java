@@ -131,9 +131,8 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     queue
         .suspensions()
         .active()
-        .forEach(
-            (target, suspension) ->
-                status.addSuspensions(SuspensionRpcs.message(target, suspension)));
+        .forEach((target, suspension) ->
+            status.addSuspensions(SuspensionRpcs.message(target, suspension)));
     queue.actions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
     queue.senderActions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
     status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
@@ -171,15 +170,14 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     Optional<NodeRecord> joined = queue.cluster().node(id);
     boolean leased = joined.filter(NodeRecord::live).isPresent();
     boolean unknown = !hasLeader || (leased && queue.health().unreachableNodes().contains(id));
-    joined.ifPresent(
-        entry ->
-            node.setEpoch(entry.epoch())
-                .setAdmin(entry.addresses().getAdmin())
-                .setHttp(entry.addresses().getHttp())
-                .addAllSmtp(entry.addresses().getSmtpList())
-                .addAllSources(entry.addresses().getSourcesList())
-                .addAllAbsentSources(entry.addresses().getAbsentSourcesList())
-                .setVersion(entry.addresses().getVersion()));
+    joined.ifPresent(entry ->
+        node.setEpoch(entry.epoch())
+            .setAdmin(entry.addresses().getAdmin())
+            .setHttp(entry.addresses().getHttp())
+            .addAllSmtp(entry.addresses().getSmtpList())
+            .addAllSources(entry.addresses().getSourcesList())
+            .addAllAbsentSources(entry.addresses().getAbsentSourcesList())
+            .setVersion(entry.addresses().getVersion()));
     queue.health().reports().faults(id).forEach(fault -> node.addFaults(fault.getCause()));
     return node.setLive(leased && !unknown).setUnknown(unknown);
   }
@@ -266,22 +264,20 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .map(settings -> settings.zones().get(name))
             .filter(ZoneConfig::isUnlimited)
             .isPresent();
-    servers.forEach(
-        share ->
-            zone.addServers(
-                ZoneServer.newBuilder()
-                    .setNode(share.node())
-                    .setConnections(isUnlimited ? 0 : share.connections())
-                    .setUnlimited(isUnlimited)
-                    .addAllSources(share.sources().stream().map(PoolSource::id).toList())));
+    servers.forEach(share ->
+        zone.addServers(
+            ZoneServer.newBuilder()
+                .setNode(share.node())
+                .setConnections(isUnlimited ? 0 : share.connections())
+                .setUnlimited(isUnlimited)
+                .addAllSources(share.sources().stream().map(PoolSource::id).toList())));
     cluster
         .targets()
         .find(SuspensionTarget.Kind.ZONE, name)
-        .ifPresent(
-            suspension ->
-                zone.setSuspension(
-                    SuspensionRpcs.message(
-                        new SuspensionTarget(SuspensionTarget.Kind.ZONE, name), suspension)));
+        .ifPresent(suspension ->
+            zone.setSuspension(
+                SuspensionRpcs.message(
+                    new SuspensionTarget(SuspensionTarget.Kind.ZONE, name), suspension)));
     queue
         .assignment()
         .map(current -> current.assignments().zonesWithSuspendedSources().get(name))

@@ -40,17 +40,15 @@ final class DrainProgress {
     Map<String, NodeDrain> drains = new TreeMap<>();
     state
         .drains()
-        .forEach(
-            (node, drain) -> {
-              Optional<Integer> claims =
-                  Optional.ofNullable(answers.get(node))
-                      .map(answer -> answer.getClaims().getClaims());
-              drains.put(
-                  node,
-                  message(drain, claims, isLive(state, node), leads(node))
-                      .setStopObstacle(stopObstacle(node, answers, state.drains().keySet()))
-                      .build());
-            });
+        .forEach((node, drain) -> {
+          Optional<Integer> claims =
+              Optional.ofNullable(answers.get(node)).map(answer -> answer.getClaims().getClaims());
+          drains.put(
+              node,
+              message(drain, claims, isLive(state, node), leads(node))
+                  .setStopObstacle(stopObstacle(node, answers, state.drains().keySet()))
+                  .build());
+        });
     return drains;
   }
 
@@ -72,9 +70,8 @@ final class DrainProgress {
       List<String> others = replicas.stream().filter(other -> !other.equals(node)).toList();
       List<String> missing =
           others.stream()
-              .flatMap(
-                  other ->
-                      absence(other, answers, draining).map(why -> "; " + other + why).stream())
+              .flatMap(other ->
+                  absence(other, answers, draining).map(why -> "; " + other + why).stream())
               .toList();
       int left = others.size() - missing.size();
       if (left <= replicas.size() / 2) {

@@ -78,24 +78,23 @@ final class EventReader {
     call.setOnCancelHandler(ready::release);
     Thread.ofVirtual()
         .name("events")
-        .start(
-            () -> {
-              try {
-                if (message.isPresent()) {
-                  sendTimeline(message.get(), request.getFollow(), selector, call, ready);
-                } else {
-                  send(request, selector, call, ready);
-                }
-              } catch (StatusRuntimeException e) {
-                call.onError(e);
-              } catch (QueueException | IOException e) {
-                call.onError(error(Status.UNAVAILABLE, String.valueOf(e.getMessage())));
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              } finally {
-                streams.release();
-              }
-            });
+        .start(() -> {
+          try {
+            if (message.isPresent()) {
+              sendTimeline(message.get(), request.getFollow(), selector, call, ready);
+            } else {
+              send(request, selector, call, ready);
+            }
+          } catch (StatusRuntimeException e) {
+            call.onError(e);
+          } catch (QueueException | IOException e) {
+            call.onError(error(Status.UNAVAILABLE, String.valueOf(e.getMessage())));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          } finally {
+            streams.release();
+          }
+        });
   }
 
   private static EventFilter filter(ReadEventsRequest request) {

@@ -267,9 +267,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
         () ->
             rotations
                 .progress()
-                .orElseThrow(
-                    () ->
-                        new NoSuchElementException(
-                            "the keys of this cluster were never replaced")));
+                .orElseThrow(() ->
+                    new NoSuchElementException("the keys of this cluster were never replaced")));
   }
 }

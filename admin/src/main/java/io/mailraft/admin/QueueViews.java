@@ -91,14 +91,13 @@ final class QueueViews {
                       (Map.Entry<String, DeliveryCounts> row) -> -size(row.getValue(), state))
                   .thenComparing(Map.Entry::getKey))
           .limit(limit)
-          .forEach(
-              row ->
-                  response.addRows(
-                      row(
-                          row.getKey(),
-                          row.getValue(),
-                          state,
-                          Optional.ofNullable(groups.get(row.getKey())))));
+          .forEach(row ->
+              response.addRows(
+                  row(
+                      row.getKey(),
+                      row.getValue(),
+                      state,
+                      Optional.ofNullable(groups.get(row.getKey())))));
       response.setRowCount(exact.count());
     } else {
       groups.entrySet().stream()
@@ -151,10 +150,8 @@ final class QueueViews {
     Map<String, DeliveryCounts> zones = new HashMap<>(browser.zones());
     zones
         .entrySet()
-        .removeIf(
-            row ->
-                (!zone.isEmpty() && !row.getKey().equals(zone))
-                    || size(row.getValue(), state) == 0);
+        .removeIf(row ->
+            (!zone.isEmpty() && !row.getKey().equals(zone)) || size(row.getValue(), state) == 0);
     return new Exact(zones, zones.size());
   }
 

@@ -79,12 +79,11 @@ final class SecretService extends SecretsGrpc.SecretsImplBase {
                   .setNext(rows.size() > PAGE ? rows.get(PAGE - 1).key() : "");
           rows.stream()
               .limit(PAGE)
-              .forEach(
-                  row ->
-                      response.addSecrets(
-                          SecretInfo.newBuilder()
-                              .setName(row.key())
-                              .setChangedMillis(row.writtenMillis())));
+              .forEach(row ->
+                  response.addSecrets(
+                      SecretInfo.newBuilder()
+                          .setName(row.key())
+                          .setChangedMillis(row.writtenMillis())));
           return response.build();
         });
   }

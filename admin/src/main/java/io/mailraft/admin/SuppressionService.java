@@ -84,12 +84,11 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
 
   private static List<SuppressionProblem> problems(Map<Integer, String> problems) {
     return problems.entrySet().stream()
-        .map(
-            problem ->
-                SuppressionProblem.newBuilder()
-                    .setIndex(problem.getKey())
-                    .setText(problem.getValue())
-                    .build())
+        .map(problem ->
+            SuppressionProblem.newBuilder()
+                .setIndex(problem.getKey())
+                .setText(problem.getValue())
+                .build())
         .toList();
   }
 

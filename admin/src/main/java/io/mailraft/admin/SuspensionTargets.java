@@ -80,13 +80,12 @@ final class SuspensionTargets {
   private static String domain(Kind kind, String name) {
     String text = name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     return DomainName.of(text)
-        .orElseThrow(
-            () ->
-                invalid(
-                    kind == Kind.RECEIVER
-                        ? "receiver: '%s' is not the name of an MX host, like mx.example.com or *.example.com"
-                            .formatted(name)
-                        : "domain: '%s' is not a domain, like example.com".formatted(name)));
+        .orElseThrow(() ->
+            invalid(
+                kind == Kind.RECEIVER
+                    ? "receiver: '%s' is not the name of an MX host, like mx.example.com or *.example.com"
+                        .formatted(name)
+                    : "domain: '%s' is not a domain, like example.com".formatted(name)));
   }
 
   /** The MX host can be an address literal, and the host of a zone an address. */
@@ -129,13 +128,12 @@ final class SuspensionTargets {
                           .flatMap(zone -> zone.pool().sources().stream())
                           .map(PoolSource::id),
                       cluster.get().nodes().values().stream()
-                          .flatMap(
-                              node ->
-                                  Stream.of(
-                                          List.of(node.name()),
-                                          node.addresses().getSourcesList(),
-                                          node.addresses().getAbsentSourcesList())
-                                      .flatMap(List::stream)))
+                          .flatMap(node ->
+                              Stream.of(
+                                      List.of(node.name()),
+                                      node.addresses().getSourcesList(),
+                                      node.addresses().getAbsentSourcesList())
+                                  .flatMap(List::stream)))
                   .toList();
           case DOMAIN, RECEIVER, ACCOUNT -> List.of(target.name());
         };
@@ -173,11 +171,10 @@ final class SuspensionTargets {
   private ClusterDocumentSettings current() {
     return settings
         .get()
-        .orElseThrow(
-            () ->
-                Status.UNAVAILABLE
-                    .withDescription("this node has not read the cluster document yet")
-                    .asRuntimeException());
+        .orElseThrow(() ->
+            Status.UNAVAILABLE
+                .withDescription("this node has not read the cluster document yet")
+                .asRuntimeException());
   }
 
   private static String names(Collection<String> known) {

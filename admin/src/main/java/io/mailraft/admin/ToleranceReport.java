@@ -113,10 +113,8 @@ final class ToleranceReport {
     long voters =
         status.getNodesList().stream()
             .flatMap(node -> node.getReplicasList().stream())
-            .filter(
-                replica ->
-                    replica.getGroup().equals(group.getName())
-                        && !replica.getState().equals("copying"))
+            .filter(replica ->
+                replica.getGroup().equals(group.getName()) && !replica.getState().equals("copying"))
             .count();
     return Sets.difference(working.get(group.getName()), lost).size() - (int) (voters / 2 + 1);
   }
@@ -131,11 +129,9 @@ final class ToleranceReport {
   /** Returns the zones whose nodes match, each after a prefix. Omits suspended and removed ones. */
   private List<String> zones(Predicate<List<String>> matches, String prefix) {
     return status.getZonesList().stream()
-        .filter(
-            zone ->
-                (zone.getServersCount() > 0 || zone.getUnserved())
-                    && matches.test(
-                        zone.getServersList().stream().map(ZoneServer::getNode).toList()))
+        .filter(zone ->
+            (zone.getServersCount() > 0 || zone.getUnserved())
+                && matches.test(zone.getServersList().stream().map(ZoneServer::getNode).toList()))
         .map(zone -> prefix + zone.getName())
         .toList();
   }

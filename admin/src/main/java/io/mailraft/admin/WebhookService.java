@@ -60,11 +60,10 @@ public final class WebhookService extends WebhooksGrpc.WebhooksImplBase {
   private WebhookConfig endpoint(String name) {
     return webhooks
         .find(name)
-        .orElseThrow(
-            () ->
-                error(
-                    Status.NOT_FOUND,
-                    "the cluster has no webhook " + name + "; mailraft webhook list shows all"));
+        .orElseThrow(() ->
+            error(
+                Status.NOT_FOUND,
+                "the cluster has no webhook " + name + "; mailraft webhook list shows all"));
   }
 
   @Override

@@ -133,12 +133,11 @@ class AdminServicesTest {
             .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .serviceUnder("/port", service(services.onAdminPort()))
             .serviceUnder("/accounts", service(services.forAccounts()))
-            .decorator(
-                (delegate, context, request) -> {
-                  account(request.headers().get(HttpHeaderNames.AUTHORIZATION))
-                      .ifPresent(account -> account.attachTo(context, () -> true));
-                  return delegate.serve(context, request);
-                })
+            .decorator((delegate, context, request) -> {
+              account(request.headers().get(HttpHeaderNames.AUTHORIZATION))
+                  .ifPresent(account -> account.attachTo(context, () -> true));
+              return delegate.serve(context, request);
+            })
             .build();
     server.start().join();
   }
@@ -152,14 +151,13 @@ class AdminServicesTest {
 
   private static Optional<Account> account(String right) {
     return Optional.ofNullable(right)
-        .map(
-            name ->
-                new Account(
-                    name + "-account",
-                    false,
-                    name.equals("none") ? Set.of() : Set.of(AccessRight.valueOf(name)),
-                    AccountLimits.NONE,
-                    ""));
+        .map(name ->
+            new Account(
+                name + "-account",
+                false,
+                name.equals("none") ? Set.of() : Set.of(AccessRight.valueOf(name)),
+                AccountLimits.NONE,
+                ""));
   }
 
   @AfterAll
@@ -280,10 +278,9 @@ class AdminServicesTest {
 
   @Test
   void internal_errors_reveal_nothing() {
-    assertThatThrownBy(
-            () ->
-                stub(DocumentsGrpc.DocumentsBlockingStub.class, "port", "")
-                    .documentHistory(DocumentHistoryRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            stub(DocumentsGrpc.DocumentsBlockingStub.class, "port", "")
+                .documentHistory(DocumentHistoryRequest.getDefaultInstance()))
         .hasMessage("INTERNAL: internal error; the log of the node has details");
   }
 }

@@ -42,15 +42,14 @@ class ApiCompatibilityTest {
   /** Returns the changes that break clients of a release. */
   private static List<String> problems(Map<String, String> released, Map<String, String> current) {
     List<String> problems = new ArrayList<>();
-    released.forEach(
-        (name, value) -> {
-          String now = current.get(name);
-          if (now == null) {
-            problems.add("removed or renamed: " + name + " = " + value);
-          } else if (!now.equals(value)) {
-            problems.add("changed: " + name + " = " + value + " is now " + now);
-          }
-        });
+    released.forEach((name, value) -> {
+      String now = current.get(name);
+      if (now == null) {
+        problems.add("removed or renamed: " + name + " = " + value);
+      } else if (!now.equals(value)) {
+        problems.add("changed: " + name + " = " + value + " is now " + now);
+      }
+    });
     return problems;
   }
 

@@ -90,12 +90,11 @@ final class ApiListing {
               + local(method.getOutputType()));
       HttpRule rule = method.getOptions().getExtension(AnnotationsProto.http);
       rule.getAllFields()
-          .forEach(
-              (field, value) -> {
-                if (value.toString().startsWith("/")) {
-                  entries.put("call " + field.getName() + " " + value, name);
-                }
-              });
+          .forEach((field, value) -> {
+            if (value.toString().startsWith("/")) {
+              entries.put("call " + field.getName() + " " + value, name);
+            }
+          });
     }
   }
 

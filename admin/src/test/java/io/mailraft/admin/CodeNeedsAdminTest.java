@@ -78,11 +78,10 @@ final class CodeNeedsAdminTest {
   private static boolean hasCode(Descriptor type, Set<Descriptor> seen) {
     return seen.add(type)
         && type.getFields().stream()
-            .anyMatch(
-                field ->
-                    field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-                        ? hasCode(field.getMessageType(), seen)
-                        : FIELD.matcher(field.getName()).matches());
+            .anyMatch(field ->
+                field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                    ? hasCode(field.getMessageType(), seen)
+                    : FIELD.matcher(field.getName()).matches());
   }
 
   @Test
@@ -115,10 +114,9 @@ final class CodeNeedsAdminTest {
     assertThat(found).as("add new readers to READERS").isEqualTo(READERS.keySet());
     Map<String, MethodDescriptorProto> methods = methods();
     assertThat(READERS.values().stream().flatMap(List::stream))
-        .allSatisfy(
-            name ->
-                assertThat(role(Objects.requireNonNull(methods.get(name), name)))
-                    .as(name)
-                    .isEqualTo(Role.ADMIN));
+        .allSatisfy(name ->
+            assertThat(role(Objects.requireNonNull(methods.get(name), name)))
+                .as(name)
+                .isEqualTo(Role.ADMIN));
   }
 }

@@ -41,19 +41,17 @@ class QueueViewsTest {
   private static void submit(Queue queue, int message, int recipients) throws QueueException {
     List<Recipient> all =
         IntStream.rangeClosed(1, recipients)
-            .mapToObj(
-                seq -> {
-                  // Every second delivery goes to the same domain.
-                  int number = message * recipients + seq;
-                  String domain =
-                      number % 2 == 0 ? "big.example" : "d" + number % DOMAINS + ".example";
-                  return Recipient.newBuilder()
-                      .setSeq(seq)
-                      .setAddress("r" + seq + "@" + domain)
-                      .setZone(message % 4 == 0 ? "news" : "bulk")
-                      .setDomain(domain)
-                      .build();
-                })
+            .mapToObj(seq -> {
+              // Every second delivery goes to the same domain.
+              int number = message * recipients + seq;
+              String domain = number % 2 == 0 ? "big.example" : "d" + number % DOMAINS + ".example";
+              return Recipient.newBuilder()
+                  .setSeq(seq)
+                  .setAddress("r" + seq + "@" + domain)
+                  .setZone(message % 4 == 0 ? "news" : "bulk")
+                  .setDomain(domain)
+                  .build();
+            })
             .toList();
     try (Upload upload = queue.begin()) {
       upload.write(ByteBuffer.wrap(new byte[100]));
@@ -73,11 +71,10 @@ class QueueViewsTest {
       for (int i = 0; i < messages; i++) {
         int message = i;
         submitted.add(
-            clients.submit(
-                () -> {
-                  submit(queue, message, recipients);
-                  return null;
-                }));
+            clients.submit(() -> {
+              submit(queue, message, recipients);
+              return null;
+            }));
       }
       for (Future<?> one : submitted) {
         one.get();

@@ -63,10 +63,9 @@ class SuspensionTargetsTest {
             "192.0.2.1:2526", "192.0.2.1",
             "[2001:db8::1]:25", "2001:db8::1",
             "2001:db8::1", "2001:db8::1")
-        .forEach(
-            (name, host) ->
-                assertThat(targets.read(Target.newBuilder().setReceiver(name).build()))
-                    .isEqualTo(new SuspensionTarget(Kind.RECEIVER, host)));
+        .forEach((name, host) ->
+            assertThat(targets.read(Target.newBuilder().setReceiver(name).build()))
+                .isEqualTo(new SuspensionTarget(Kind.RECEIVER, host)));
   }
 
   @Test
@@ -82,16 +81,13 @@ class SuspensionTargetsTest {
             new ClusterDocument(1, "", "", 0));
     SuspensionTargets targets = new SuspensionTargets(() -> Optional.of(settings), () -> cluster);
     for (String address : new String[] {"192.0.2.1", "192.0.2.2"}) {
-      assertThatCode(
-              () ->
-                  targets.checkExists(targets.read(Target.newBuilder().setSource(address).build())))
+      assertThatCode(() ->
+              targets.checkExists(targets.read(Target.newBuilder().setSource(address).build())))
           .as(address)
           .doesNotThrowAnyException();
     }
-    assertThatThrownBy(
-            () ->
-                targets.checkExists(
-                    targets.read(Target.newBuilder().setSource("192.0.2.3").build())))
+    assertThatThrownBy(() ->
+            targets.checkExists(targets.read(Target.newBuilder().setSource("192.0.2.3").build())))
         .hasMessageContaining(
             "no node sends from 192.0.2.3; the sources are 192.0.2.1, 192.0.2.2, n1");
   }

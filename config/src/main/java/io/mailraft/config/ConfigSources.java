@@ -75,11 +75,10 @@ public record ConfigSources(Optional<Path> file, Map<String, String> environment
   /** Returns the files and the directory whose changes can change the settings. */
   public List<Path> watched() {
     List<Path> watched = new ArrayList<>();
-    file.ifPresent(
-        present -> {
-          watched.add(present);
-          watched.add(present.resolveSibling(DIRECTORY));
-        });
+    file.ifPresent(present -> {
+      watched.add(present);
+      watched.add(present.resolveSibling(DIRECTORY));
+    });
     try {
       watched.addAll(files());
     } catch (ConfigException e) {

@@ -76,11 +76,10 @@ public record MailraftConfig(
   public Path secretsKeyFile() {
     boolean isShared = cluster.peers().size() > 1 && cluster.tls().isEmpty();
     return node.secretsKeyFile()
-        .orElseGet(
-            () ->
-                isShared
-                    ? cluster.secretFile().resolveSibling(cluster.name() + ".secrets.key")
-                    : node.dataDir().resolve("secrets.key"));
+        .orElseGet(() ->
+            isShared
+                ? cluster.secretFile().resolveSibling(cluster.name() + ".secrets.key")
+                : node.dataDir().resolve("secrets.key"));
   }
 
   /** Returns the names of the listeners with TLS, like {@code smtp submission}, by certificate. */
@@ -92,10 +91,8 @@ public record MailraftConfig(
     all.put("consoleListener", consoleListener.flatMap(HttpConfig::tls));
     all.put("unsubscribeListener", unsubscribeListener.flatMap(UnsubscribeListenerConfig::tls));
     Map<ListenerCertificate, List<String>> names = new LinkedHashMap<>();
-    all.forEach(
-        (name, tls) ->
-            tls.ifPresent(
-                source -> names.computeIfAbsent(source, _ -> new ArrayList<>()).add(name)));
+    all.forEach((name, tls) ->
+        tls.ifPresent(source -> names.computeIfAbsent(source, _ -> new ArrayList<>()).add(name)));
     return names;
   }
 

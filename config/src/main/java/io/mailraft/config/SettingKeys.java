@@ -25,11 +25,10 @@ final class SettingKeys {
     String prefix = section.isEmpty() ? "" : section + ".";
     return keys.stream()
         .filter(key -> key.startsWith(prefix) && !key.contains("="))
-        .map(
-            key ->
-                Splitter.on(CharMatcher.anyOf(".["))
-                    .splitToList(key.substring(prefix.length()))
-                    .getFirst())
+        .map(key ->
+            Splitter.on(CharMatcher.anyOf(".["))
+                .splitToList(key.substring(prefix.length()))
+                .getFirst())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 }

@@ -98,7 +98,8 @@ final class AccessRefusalTest {
             """
             f:1: http.tls.certificate: '/dev/null' cannot be read; expected a PEM file that this user can read
             f:1: http.tls.key: '/dev/null' cannot be read; expected a PEM file that this user can read
-            f:1: http.tls.implicit: unknown key; known here: acme, certificate, key"""));
+            f:1: http.tls.implicit: unknown key; known here: acme, certificate, key\
+            """));
   }
 
   @ParameterizedTest

@@ -212,10 +212,9 @@ final class PoolAndThrottleRefusalTest {
   void a_throttle_that_cannot_be_used_is_refused(String entry, String message) {
     assertThatExceptionOfType(ConfigException.class)
         .isThrownBy(() -> ClusterDocumentYaml.parse("receivers:\n  " + entry + "\n", "f"))
-        .satisfies(
-            refused ->
-                assertThat(String.valueOf(refused.getMessage()).lines())
-                    .contains("f:2: receivers." + message));
+        .satisfies(refused ->
+            assertThat(String.valueOf(refused.getMessage()).lines())
+                .contains("f:2: receivers." + message));
   }
 
   @Test

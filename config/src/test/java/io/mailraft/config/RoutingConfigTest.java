@@ -37,13 +37,13 @@ final class RoutingConfigTest {
         routing(
             "bulk",
             """
-                zones:
-                  bulk:
-                    routingHeaders: { X-User-Id: "123", x-flag: [Yes please, 'no: never'], x-user-ID: ["124", "123"] }
-                    senderDomains: [Example.COM, "*.b\u00fccher.example", example.com]
-                    recipientDomains: [xn--BCHER-kva.example]
-                    originAddresses: [192.0.2.0/24, "2001:db8::/32", 198.51.100.7]
-                """);
+            zones:
+              bulk:
+                routingHeaders: { X-User-Id: "123", x-flag: [Yes please, 'no: never'], x-user-ID: ["124", "123"] }
+                senderDomains: [Example.COM, "*.b\u00fccher.example", example.com]
+                recipientDomains: [xn--BCHER-kva.example]
+                originAddresses: [192.0.2.0/24, "2001:db8::/32", 198.51.100.7]
+            """);
     assertThat(routing)
         .isEqualTo(
             new ZoneRouting(
@@ -118,33 +118,33 @@ final class RoutingConfigTest {
   @Test
   void equal_keys_of_two_zones_contradict_each_other() {
     assertThatExceptionOfType(ConfigException.class)
-        .isThrownBy(
-            () ->
-                zones(
-                    """
-                    zones:
-                      a:
-                        routingHeaders: { x-user-id: [a, Bulk] }
-                        senderDomains: [example.com, "*.example.com"]
-                        recipientDomains:
-                          - b\u00fccher.example
-                        originAddresses: [192.0.2.0/24]
-                      b:
-                        routingHeaders: { X-User-ID: bulk }
-                        senderDomains:
-                          - example.net
-                          - EXAMPLE.com
-                          - "*.example.com"
-                        recipientDomains: [xn--bcher-kva.example, example.com]
-                        originAddresses: [192.0.2.0/24]
-                    """))
+        .isThrownBy(() ->
+            zones(
+                """
+                zones:
+                  a:
+                    routingHeaders: { x-user-id: [a, Bulk] }
+                    senderDomains: [example.com, "*.example.com"]
+                    recipientDomains:
+                      - b\u00fccher.example
+                    originAddresses: [192.0.2.0/24]
+                  b:
+                    routingHeaders: { X-User-ID: bulk }
+                    senderDomains:
+                      - example.net
+                      - EXAMPLE.com
+                      - "*.example.com"
+                    recipientDomains: [xn--bcher-kva.example, example.com]
+                    originAddresses: [192.0.2.0/24]
+                """))
         .withMessage(
             """
             f:9: zones.b.routingHeaders.X-User-ID: 'x-user-id: bulk' is already routed to zone 'a' in line 3; remove it from one of the two
             f:12: zones.b.senderDomains: 'EXAMPLE.com' is already routed to zone 'a' in line 4; remove it from one of the two
             f:13: zones.b.senderDomains: '*.example.com' is already routed to zone 'a' in line 4; remove it from one of the two
             f:14: zones.b.recipientDomains: 'xn--bcher-kva.example' is already routed to zone 'a' in line 6; remove it from one of the two
-            f:15: zones.b.originAddresses: '192.0.2.0/24' is already routed to zone 'a' in line 7; remove it from one of the two"""
+            f:15: zones.b.originAddresses: '192.0.2.0/24' is already routed to zone 'a' in line 7; remove it from one of the two\
+            """
                 .stripIndent());
   }
 
@@ -169,12 +169,11 @@ final class RoutingConfigTest {
         .isThrownBy(() -> zones("zones: { a: { senderDomains: [" + domains + "] } }"))
         .withMessage("f:1: zones.a.senderDomains: 200001 entries; expected at most 200000");
     assertThatExceptionOfType(ConfigException.class)
-        .isThrownBy(
-            () ->
-                zones(
-                    "zones: { a: { originAddresses: [192.0.2.0] }, b: { senderDomains: ["
-                        + domains.substring(domains.indexOf(',') + 1)
-                        + "] } }"))
+        .isThrownBy(() ->
+            zones(
+                "zones: { a: { originAddresses: [192.0.2.0] }, b: { senderDomains: ["
+                    + domains.substring(domains.indexOf(',') + 1)
+                    + "] } }"))
         .withMessageContaining(
             "more than 200000 header values, addresses, domains and networks in all zones");
   }

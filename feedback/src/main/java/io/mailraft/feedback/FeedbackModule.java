@@ -199,15 +199,14 @@ public final class FeedbackModule implements AutoCloseable {
         .srs()
         .map(SrsSettings::domain)
         .filter(domain -> !postmaster.endsWith("@" + domain))
-        .map(
-            domain ->
-                new ReportSettings(
-                    domain,
-                    postmaster,
-                    List.of(),
-                    false,
-                    ReportSettings.QUEUED_BYTES_DEFAULT,
-                    TrustedReporters.NONE));
+        .map(domain ->
+            new ReportSettings(
+                domain,
+                postmaster,
+                List.of(),
+                false,
+                ReportSettings.QUEUED_BYTES_DEFAULT,
+                TrustedReporters.NONE));
   }
 
   /** Registers the HTTP calls for complaints and for the webhooks of accounts with a server. */

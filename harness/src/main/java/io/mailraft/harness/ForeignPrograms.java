@@ -30,20 +30,19 @@ final class ForeignPrograms {
   /** Passes the name of each foreign program to the consumer, on the thread that has started it. */
   static void observe(Consumer<String> onStart) {
     STARTS.setLevel(Level.ALL);
-    STARTS.setFilter(
-        record -> {
-          Matcher command = COMMAND.matcher(record.getMessage());
-          if (!command.find()) {
-            throw new AssertionError("unknown log format of the JDK: " + record.getMessage());
-          }
-          if (!UNOBSERVED.isBound()
-              && !isOwn(Path.of(command.group(2)))
-              && !command.group(1).endsWith(LIBC_PROBE)
-              && !SIGNAL.matcher(command.group(1)).matches()) {
-            onStart.accept(command.group(2));
-          }
-          return false;
-        });
+    STARTS.setFilter(record -> {
+      Matcher command = COMMAND.matcher(record.getMessage());
+      if (!command.find()) {
+        throw new AssertionError("unknown log format of the JDK: " + record.getMessage());
+      }
+      if (!UNOBSERVED.isBound()
+          && !isOwn(Path.of(command.group(2)))
+          && !command.group(1).endsWith(LIBC_PROBE)
+          && !SIGNAL.matcher(command.group(1)).matches()) {
+        onStart.accept(command.group(2));
+      }
+      return false;
+    });
   }
 
   /** Runs an action of the harness, whose programs belong to no test. */

@@ -197,10 +197,8 @@ final class JoinCommand extends LocalCommand {
   private static Stream<Setting> given(LoadedConfig loaded) {
     String received = MembershipFile.in(loaded.config().node().dataDir()).toString();
     return loaded.settings().stream()
-        .filter(
-            setting ->
-                !setting.origin().equals(Setting.DEFAULT)
-                    && !setting.origin().startsWith(received));
+        .filter(setting ->
+            !setting.origin().equals(Setting.DEFAULT) && !setting.origin().startsWith(received));
   }
 
   private void refuseContradictions(LoadedConfig loaded, Optional<Setting> id)
@@ -216,19 +214,17 @@ final class JoinCommand extends LocalCommand {
     }
     List<Setting> contradictions =
         given(loaded)
-            .filter(
-                setting ->
-                    RECEIVED.contains(setting.key()) || setting.key().startsWith("cluster.peers"))
+            .filter(setting ->
+                RECEIVED.contains(setting.key()) || setting.key().startsWith("cluster.peers"))
             .toList();
     if (!contradictions.isEmpty()) {
       throw new ConfigException(
           contradictions.stream()
-              .map(
-                  setting ->
-                      setting.origin()
-                          + ": "
-                          + setting.key()
-                          + ": a new node gets this setting from the cluster; remove it")
+              .map(setting ->
+                  setting.origin()
+                      + ": "
+                      + setting.key()
+                      + ": a new node gets this setting from the cluster; remove it")
               .collect(Collectors.joining("\n")));
     }
   }

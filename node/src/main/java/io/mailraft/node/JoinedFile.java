@@ -117,7 +117,8 @@ final class JoinedFile {
         - If the data directory is on another disk, mount it.
         - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join --replace %s".
         - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then run "mailraft node token" there, and here "mailraft node join --name %s".
-        - To start a new cluster, as for a restore, or if you have removed cluster.tls from a single node, delete %s."""
+        - To start a new cluster, as for a restore, or if you have removed cluster.tls from a single node, delete %s.\
+        """
             .formatted(node, data.toAbsolutePath(), node, node, file.get()));
   }
 }

@@ -71,10 +71,9 @@ final class MoveCommand extends LocalCommand {
               addresses,
               InstantSource.system(),
               warning -> err.println("mailraft: warning: " + warning))
-          .forEach(
-              (node, address) ->
-                  out.println(
-                      node + " " + address + (addresses.containsKey(node) ? "" : " (unchanged)")));
+          .forEach((node, address) ->
+              out.println(
+                  node + " " + address + (addresses.containsKey(node) ? "" : " (unchanged)")));
     } catch (IllegalArgumentException e) {
       err.println("mailraft: " + e.getMessage());
       return USAGE;

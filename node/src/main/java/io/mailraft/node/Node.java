@@ -418,10 +418,9 @@ public final class Node implements AutoCloseable {
         findings ->
             queue
                 .settings()
-                .ifPresent(
-                    document ->
-                        accessTokens.check(
-                            document.zones().values(), queue.entries().leading(), findings)));
+                .ifPresent(document ->
+                    accessTokens.check(
+                        document.zones().values(), queue.entries().leading(), findings)));
     feedback.startKeys();
     feedback.readWebhooks();
     ingress.start(tasks);
@@ -484,9 +483,8 @@ public final class Node implements AutoCloseable {
         + config.node().id()
         + " ready: "
         + ingress.addresses().stream()
-            .map(
-                address ->
-                    "SMTP " + address.getAddress().getHostAddress() + ":" + address.getPort())
+            .map(address ->
+                "SMTP " + address.getAddress().getHostAddress() + ":" + address.getPort())
             .collect(Collectors.joining(", "))
         + ", HTTP "
         + new HostPort(config.http().listen().host(), httpServers.httpPort())
@@ -510,10 +508,9 @@ public final class Node implements AutoCloseable {
     return queue
         .notReadyReason()
         .or(() -> policy.hooks().problems().stream().findFirst())
-        .or(
-            () ->
-                Optional.ofNullable(queue.cluster().drains().get(config.node().id()))
-                    .map(drain -> "draining: " + drain.reason()));
+        .or(() ->
+            Optional.ofNullable(queue.cluster().drains().get(config.node().id()))
+                .map(drain -> "draining: " + drain.reason()));
   }
 
   private NodeHealth health() {

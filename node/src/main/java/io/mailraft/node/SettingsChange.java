@@ -30,15 +30,13 @@ record SettingsChange(Set<String> applied, Set<String> waiting, List<Setting> in
     Set<String> applied = new TreeSet<>();
     Set<String> waiting = new TreeSet<>();
     List<Setting> result = new ArrayList<>();
-    before.forEach(
-        (key, setting) -> {
-          Setting changed = after.get(key);
-          if (changed == null || !changed.value().equals(setting.value())) {
-            (changed != null && apply.test(key) ? applied : waiting).add(key);
-          }
-          result.add(
-              waiting.contains(key) ? setting : Objects.requireNonNullElse(changed, setting));
-        });
+    before.forEach((key, setting) -> {
+      Setting changed = after.get(key);
+      if (changed == null || !changed.value().equals(setting.value())) {
+        (changed != null && apply.test(key) ? applied : waiting).add(key);
+      }
+      result.add(waiting.contains(key) ? setting : Objects.requireNonNullElse(changed, setting));
+    });
     after.keySet().stream().filter(key -> !before.containsKey(key)).forEach(waiting::add);
     return new SettingsChange(applied, waiting, result);
   }

@@ -142,21 +142,20 @@ final class StartCommand extends LocalCommand {
     Thread starter =
         Thread.ofPlatform()
             .name("start")
-            .start(
-                () -> {
-                  try {
-                    String description = node.start();
-                    // Ratis has replaced the handler by its own, which only logs.
-                    Thread.setDefaultUncaughtExceptionHandler(uncaught);
-                    JoinedFile.write(file(), config).ifPresent(LOG::warn);
-                    started.set(true);
-                    out.println(description);
-                  } catch (IOException | RuntimeException e) {
-                    onFailure.accept(e);
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                  }
-                });
+            .start(() -> {
+              try {
+                String description = node.start();
+                // Ratis has replaced the handler by its own, which only logs.
+                Thread.setDefaultUncaughtExceptionHandler(uncaught);
+                JoinedFile.write(file(), config).ifPresent(LOG::warn);
+                started.set(true);
+                out.println(description);
+              } catch (IOException | RuntimeException e) {
+                onFailure.accept(e);
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              }
+            });
     end.await();
     Throwable cause = failures.peek();
     boolean isIoFailure = cause instanceof IOException || cause instanceof StoreException;
@@ -207,15 +206,14 @@ final class StartCommand extends LocalCommand {
     Thread.ofPlatform()
         .daemon()
         .name("stop-watch")
-        .start(
-            () -> {
-              try {
-                Thread.sleep(timeout); // A daemon thread: an earlier exit ends it.
-              } catch (InterruptedException e) {
-                LOG.debug("interrupted while waiting for the stop", e);
-              }
-              LOG.warn("shutdown timed out, exiting now timeout={}", timeout);
-              halt.accept(status);
-            });
+        .start(() -> {
+          try {
+            Thread.sleep(timeout); // A daemon thread: an earlier exit ends it.
+          } catch (InterruptedException e) {
+            LOG.debug("interrupted while waiting for the stop", e);
+          }
+          LOG.warn("shutdown timed out, exiting now timeout={}", timeout);
+          halt.accept(status);
+        });
   }
 }

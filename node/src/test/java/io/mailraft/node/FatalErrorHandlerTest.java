@@ -18,23 +18,20 @@ class FatalErrorHandlerTest {
   @Test
   void an_error_stops_the_node() throws InterruptedException {
     Error error = new NoClassDefFoundError("of a jar that was replaced");
-    run(
-        () -> {
-          throw error;
-        });
+    run(() -> {
+      throw error;
+    });
     assertThat(heard).containsExactly(error);
   }
 
   @Test
   void what_one_client_may_cause_ends_its_thread_alone() throws InterruptedException {
-    run(
-        () -> {
-          throw new IllegalStateException("of one request");
-        });
-    run(
-        () -> {
-          throw new StackOverflowError("deep input");
-        });
+    run(() -> {
+      throw new IllegalStateException("of one request");
+    });
+    run(() -> {
+      throw new StackOverflowError("deep input");
+    });
     assertThat(heard).isEmpty();
   }
 }

@@ -68,13 +68,12 @@ final class CompletionCommand extends BaseCommand implements Callable<Integer> {
         below.isEmpty()
             ? condition + "true"
             : condition + "not __fish_seen_subcommand_from " + String.join(" ", below.keySet());
-    below.forEach(
-        (name, subcommand) -> {
-          line(out, here, "-a " + name, subcommand.getCommandSpec().usageMessage().description());
-          List<String> words = new ArrayList<>(path);
-          words.add(name);
-          fish(subcommand, words, out);
-        });
+    below.forEach((name, subcommand) -> {
+      line(out, here, "-a " + name, subcommand.getCommandSpec().usageMessage().description());
+      List<String> words = new ArrayList<>(path);
+      words.add(name);
+      fish(subcommand, words, out);
+    });
     for (OptionSpec option : command.getCommandSpec().options()) {
       if (!option.hidden()) {
         StringBuilder flags = new StringBuilder();

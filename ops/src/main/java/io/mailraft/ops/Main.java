@@ -231,16 +231,14 @@ public final class Main {
     SequencedMap<String, CommandLine.Help> commands = new LinkedHashMap<>(help.subcommands());
     commands.putFirst("start", commands.get("start"));
     StringBuilder list = new StringBuilder();
-    commands.forEach(
-        (name, command) -> {
-          if (HEADINGS.containsKey(name)) {
-            list.append('\n').append(HEADINGS.get(name)).append(":\n");
-          }
-          String text = command.commandSpec().usageMessage().description()[0];
-          int end = text.contains(". ") ? text.indexOf(". ") + 1 : text.length();
-          list.append(
-              help.createTextTable(Map.of("%-12s".formatted(name), text.substring(0, end))));
-        });
+    commands.forEach((name, command) -> {
+      if (HEADINGS.containsKey(name)) {
+        list.append('\n').append(HEADINGS.get(name)).append(":\n");
+      }
+      String text = command.commandSpec().usageMessage().description()[0];
+      int end = text.contains(". ") ? text.indexOf(". ") + 1 : text.length();
+      list.append(help.createTextTable(Map.of("%-12s".formatted(name), text.substring(0, end))));
+    });
     return list.toString();
   }
 

@@ -513,15 +513,14 @@ class MainTest {
     err.getBuffer().setLength(0);
     try (ServerSocket smtp = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Thread greeting =
-          Thread.startVirtualThread(
-              () -> {
-                try (Socket client = smtp.accept()) {
-                  client.getOutputStream().write("220 mx.example.com ESMTP\r\n".getBytes(UTF_8));
-                  client.getInputStream().readAllBytes();
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
+          Thread.startVirtualThread(() -> {
+            try (Socket client = smtp.accept()) {
+              client.getOutputStream().write("220 mx.example.com ESMTP\r\n".getBytes(UTF_8));
+              client.getInputStream().readAllBytes();
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
       String address = "127.0.0.1:" + smtp.getLocalPort();
       assertThat(run("status", "--server", address)).isEqualTo(3);
       assertThat(err.toString().strip())

@@ -272,9 +272,8 @@ public final class Queue
             lease::held,
             counter ->
                 assignment()
-                    .flatMap(
-                        now ->
-                            NodeReplicas.spacing(now, control.warmUps(), counter, clusterClock())));
+                    .flatMap(now ->
+                        NodeReplicas.spacing(now, control.warmUps(), counter, clusterClock())));
     this.quotaClient =
         new QuotaClient(
             replicas.controlClient(),
@@ -438,15 +437,14 @@ public final class Queue
     tasks.every("claim-returns", CLAIM_RETURN_INTERVAL, () -> returnClaimsWithOperation(host));
     Map<Long, Outcomes> left = journal.open();
     reporters.forEach(OutcomeReporter::start);
-    left.forEach(
-        (ticket, outcomes) -> {
-          int shard = MessageId.of(outcomes.getOutcomes(0).getId()).shard();
-          if (shard < reporters.size()) {
-            reporters.get(shard).recover(ticket, outcomes);
-          } else {
-            journal.remove(ticket);
-          }
-        });
+    left.forEach((ticket, outcomes) -> {
+      int shard = MessageId.of(outcomes.getOutcomes(0).getId()).shard();
+      if (shard < reporters.size()) {
+        reporters.get(shard).recover(ticket, outcomes);
+      } else {
+        journal.remove(ticket);
+      }
+    });
     replicas.followShards(shard -> serve(shard, claims).start());
     host.beforeJoin();
     Thread.ofVirtual().name("join").start(this::join);
@@ -644,11 +642,8 @@ public final class Queue
   public void testOutages(OutageRecovery.Tester tester) {
     replicas
         .shards()
-        .forEach(
-            shard ->
-                shard
-                    .outages()
-                    .ifPresent(outages -> outages.test(tester, clusterClock().millis())));
+        .forEach(shard ->
+            shard.outages().ifPresent(outages -> outages.test(tester, clusterClock().millis())));
   }
 
   @Override
@@ -876,14 +871,13 @@ public final class Queue
   public List<GroupState> groups() {
     return replicas.groups().stream()
         .limit(replicas.shardsForMail().size() + 1L)
-        .map(
-            group ->
-                new GroupState(
-                    group.name(),
-                    group.leader(),
-                    group.term(),
-                    group.applied().index(),
-                    group.committedIndex()))
+        .map(group ->
+            new GroupState(
+                group.name(),
+                group.leader(),
+                group.term(),
+                group.applied().index(),
+                group.committedIndex()))
         .toList();
   }
 

@@ -106,11 +106,8 @@ public interface QueueMessages extends ClusterControl {
       states
           .read(zone)
           .filter(NextHopState::refusesAll)
-          .filter(
-              _ ->
-                  !zones()
-                      .getOrDefault(zone.name(), DeliveryCounts.ZERO)
-                      .equals(DeliveryCounts.ZERO))
+          .filter(_ ->
+              !zones().getOrDefault(zone.name(), DeliveryCounts.ZERO).equals(DeliveryCounts.ZERO))
           .ifPresent(state -> replies.put(zone.name(), state.reply()));
     }
     return replies;

@@ -229,9 +229,8 @@ final class MembershipChangeTest {
       members.add("n3", address, "", Optional.empty(), Set.of());
       members.add(
           "n3", address, "", Optional.empty(), Set.of()); // The first reply may have been lost.
-      assertThatThrownBy(
-              () ->
-                  members.add("n3", HostPort.parse("127.0.0.1:9"), "", Optional.empty(), Set.of()))
+      assertThatThrownBy(() ->
+              members.add("n3", HostPort.parse("127.0.0.1:9"), "", Optional.empty(), Set.of()))
           .hasMessageContaining("another machine joins as node n3");
       cluster.sink("n1").manner(Sink.Manner.DELIVER);
       cluster.sink("n2").manner(Sink.Manner.DELIVER);
@@ -256,14 +255,12 @@ final class MembershipChangeTest {
           .hasMessageContaining("no majority")
           .hasMessageContaining("n3");
       assertThatThrownBy(() -> members.remove("n9", true)).hasMessageContaining("unknown node n9");
-      assertThatThrownBy(
-              () ->
-                  members.add("n1", HostPort.parse("127.0.0.1:9"), "", Optional.empty(), Set.of()))
+      assertThatThrownBy(() ->
+              members.add("n1", HostPort.parse("127.0.0.1:9"), "", Optional.empty(), Set.of()))
           .hasMessageContaining("is a member already");
-      assertThatThrownBy(
-              () ->
-                  members.add(
-                      "n4", members.list().getFirst().address(), "", Optional.empty(), Set.of()))
+      assertThatThrownBy(() ->
+              members.add(
+                  "n4", members.list().getFirst().address(), "", Optional.empty(), Set.of()))
           .hasMessageContaining("already the address of node n1");
     }
   }

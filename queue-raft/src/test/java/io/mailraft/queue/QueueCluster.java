@@ -153,11 +153,10 @@ public final class QueueCluster implements AutoCloseable {
         node + " " + state + ", but " + describe(node),
         () ->
             running.values().stream()
-                .allMatch(
-                    queue ->
-                        queue.members().list().stream()
-                            .anyMatch(
-                                member -> member.name().equals(node) && member.state() == state)));
+                .allMatch(queue ->
+                    queue.members().list().stream()
+                        .anyMatch(
+                            member -> member.name().equals(node) && member.state() == state)));
   }
 
   private String describe(String node) {

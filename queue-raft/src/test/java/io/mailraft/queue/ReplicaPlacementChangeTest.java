@@ -49,10 +49,9 @@ final class ReplicaPlacementChangeTest {
         () ->
             cluster.running().stream()
                 .map(node -> cluster.queue(node).members())
-                .allMatch(
-                    members ->
-                        members.replicas(shard).equals(List.of(nodes))
-                            && members.copying(shard).isEmpty()));
+                .allMatch(members ->
+                    members.replicas(shard).equals(List.of(nodes))
+                        && members.copying(shard).isEmpty()));
   }
 
   private void awaitDelivered(QueueCluster cluster) {
@@ -95,14 +94,13 @@ final class ReplicaPlacementChangeTest {
           "deletion of the other two",
           () ->
               cluster.running().stream()
-                      .mapToInt(
-                          node ->
-                              cluster
-                                  .data(node)
-                                  .resolve("raft")
-                                  .toFile()
-                                  .list((parent, name) -> new File(parent, name + "/db").exists())
-                                  .length)
+                      .mapToInt(node ->
+                          cluster
+                              .data(node)
+                              .resolve("raft")
+                              .toFile()
+                              .list((parent, name) -> new File(parent, name + "/db").exists())
+                              .length)
                       .sum()
                   == 5 + 3);
       submitToAllShards(cluster, 1);

@@ -64,14 +64,13 @@ class SelectionOperationsTest {
   static MessageId submit(Queue to, String tag, String zone, int recipients) throws Exception {
     List<Recipient> all =
         IntStream.rangeClosed(1, recipients)
-            .mapToObj(
-                seq ->
-                    Recipient.newBuilder()
-                        .setSeq(seq)
-                        .setAddress("r" + seq + "@" + tag + ".example")
-                        .setZone(zone)
-                        .setDomain(tag + ".example")
-                        .build())
+            .mapToObj(seq ->
+                Recipient.newBuilder()
+                    .setSeq(seq)
+                    .setAddress("r" + seq + "@" + tag + ".example")
+                    .setZone(zone)
+                    .setDomain(tag + ".example")
+                    .build())
             .toList();
     try (Upload upload = to.begin()) {
       upload.write(ByteBuffer.wrap(new byte[10]));
@@ -138,11 +137,10 @@ class SelectionOperationsTest {
     assertThat(held.getDomains(0).getName()).isEqualTo("spring.example");
     assertThat(held.getZones(0).getQueued()).isEqualTo(30);
     assertThat(deliveries(id))
-        .allSatisfy(
-            row -> {
-              assertThat(row.getState()).isEqualTo(DeliveryState.HELD);
-              assertThat(row.getHeldReason()).isEqualTo("held by ann: a test");
-            });
+        .allSatisfy(row -> {
+          assertThat(row.getState()).isEqualTo(DeliveryState.HELD);
+          assertThat(row.getHeldReason()).isEqualTo("held by ann: a test");
+        });
 
     assertThat(run(operation("move", tag("spring")).setZone("backup")).getChanged()).isEqualTo(30);
     assertThat(deliveries(id))
@@ -339,11 +337,10 @@ class SelectionOperationsTest {
     MessageId id = submit("bounced", "operations", 2);
     run(operation("bounce", tag("bounced")).setText("We do not send this."));
     assertThat(deliveries(id))
-        .allSatisfy(
-            row -> {
-              assertThat(row.getState()).isEqualTo(DeliveryState.END_BOUNCED);
-              assertThat(row.getReply()).isEqualTo("554 5.7.1 We do not send this.");
-            });
+        .allSatisfy(row -> {
+          assertThat(row.getState()).isEqualTo(DeliveryState.END_BOUNCED);
+          assertThat(row.getReply()).isEqualTo("554 5.7.1 We do not send this.");
+        });
     // The message stays open until its notification is written.
     assertThat(queue.browser().message(id)).isPresent();
     assertThat(queue.history().events(id, "", 10).events())

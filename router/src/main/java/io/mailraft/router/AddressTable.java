@@ -33,11 +33,10 @@ final class AddressTable {
     }
     int plus = address.indexOf('+');
     return get(AddressKey.of(address.substring(0, at), domain))
-        .or(
-            () ->
-                plus > 0 && plus < at
-                    ? get(AddressKey.of(address.substring(0, plus), domain))
-                    : Optional.empty())
+        .or(() ->
+            plus > 0 && plus < at
+                ? get(AddressKey.of(address.substring(0, plus), domain))
+                : Optional.empty())
         .or(() -> get(AddressKey.of("", domain)));
   }
 

@@ -20,15 +20,13 @@ final class HeaderTable {
 
   /** Adds the values of a zone. If two zones have an equal value, the first zone keeps it. */
   void add(String zone, Map<String, List<String>> headers) {
-    headers.forEach(
-        (name, added) -> {
-          for (String value : added) {
-            values
-                .computeIfAbsent(name, absent -> new HashMap<>())
-                .putIfAbsent(
-                    lowerCase(value), new Entry(size++, new Match(zone, name + ": " + value)));
-          }
-        });
+    headers.forEach((name, added) -> {
+      for (String value : added) {
+        values
+            .computeIfAbsent(name, absent -> new HashMap<>())
+            .putIfAbsent(lowerCase(value), new Entry(size++, new Match(zone, name + ": " + value)));
+      }
+    });
   }
 
   /** Returns the first entry that matches a header of the message. */
@@ -39,13 +37,12 @@ final class HeaderTable {
     List<Entry> found = new ArrayList<>(1);
     headers
         .values(values.keySet())
-        .forEach(
-            (name, value) -> {
-              Entry entry = values.getOrDefault(name, Map.of()).get(lowerCase(value));
-              if (entry != null) {
-                found.add(entry);
-              }
-            });
+        .forEach((name, value) -> {
+          Entry entry = values.getOrDefault(name, Map.of()).get(lowerCase(value));
+          if (entry != null) {
+            found.add(entry);
+          }
+        });
     return found.stream().min(Comparator.comparingInt(Entry::position)).map(Entry::match);
   }
 

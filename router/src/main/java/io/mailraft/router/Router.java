@@ -61,15 +61,14 @@ public final class Router {
                 Comparator.comparingInt(
                     rule -> first.contains(rule.key()) ? first.indexOf(rule.key()) : first.size()))
             .toList();
-    zones.forEach(
-        (name, zone) -> {
-          headers.add(name, zone.routing().headers());
-          senders.add(name, zone.routing().senders());
-          recipients.add(name, zone.routing().recipients());
-          senderDomains.add(name, zone.routing().senderDomains());
-          recipientDomains.add(name, zone.routing().recipientDomains());
-          originAddresses.add(name, zone.routing().originAddresses());
-        });
+    zones.forEach((name, zone) -> {
+      headers.add(name, zone.routing().headers());
+      senders.add(name, zone.routing().senders());
+      recipients.add(name, zone.routing().recipients());
+      senderDomains.add(name, zone.routing().senderDomains());
+      recipientDomains.add(name, zone.routing().recipientDomains());
+      originAddresses.add(name, zone.routing().originAddresses());
+    });
   }
 
   /** Returns whether a rule is tried before another one. */

@@ -196,15 +196,14 @@ final class EmailAddressesTest {
       }
       String text = address.toString();
       Optional<String> domain = EmailAddresses.domainOf(text);
-      domain.ifPresent(
-          spelled -> {
-            assertThat(spelled)
-                .as("seed %s for %s", seed, text)
-                .matches("[a-z0-9._-]+|\\[[IPv6a-f0-9:.]+]");
-            assertThat(EmailAddresses.domain(spelled))
-                .as("seed %s for %s", seed, text)
-                .contains(spelled);
-          });
+      domain.ifPresent(spelled -> {
+        assertThat(spelled)
+            .as("seed %s for %s", seed, text)
+            .matches("[a-z0-9._-]+|\\[[IPv6a-f0-9:.]+]");
+        assertThat(EmailAddresses.domain(spelled))
+            .as("seed %s for %s", seed, text)
+            .contains(spelled);
+      });
     }
   }
 }

@@ -58,14 +58,13 @@ final class RouterFuzzTest {
         .as(context)
         .doesNotHaveDuplicates()
         .isSortedAccordingTo((a, b) -> a.rule().compareTo(b.rule()))
-        .allSatisfy(
-            skipped -> {
-              assertThat(skipped.rule()).isLessThanOrEqualTo(decision.rule());
-              switch (skipped.reason()) {
-                case UNKNOWN -> assertThat(zones).doesNotContainKey(skipped.zone());
-                case NOT_TRUSTED -> assertThat(routed.trusted()).isFalse();
-              }
-            });
+        .allSatisfy(skipped -> {
+          assertThat(skipped.rule()).isLessThanOrEqualTo(decision.rule());
+          switch (skipped.reason()) {
+            case UNKNOWN -> assertThat(zones).doesNotContainKey(skipped.zone());
+            case NOT_TRUSTED -> assertThat(routed.trusted()).isFalse();
+          }
+        });
   }
 
   @Test

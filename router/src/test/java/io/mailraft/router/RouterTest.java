@@ -130,28 +130,28 @@ final class RouterTest {
       delimiter = '|',
       textBlock =
           """
-    '' | Ann+a@example.com | x@other.example | ann
-    '' | bob@example.com | x@other.example | company
-    '' | bob@sub.example.com | x@other.example | default
-    '' | '' | x@other.example | notifications
-    '' | ann@example.com | orders@example.net | ann
-    '' | a@other.example | ORDERS+1@example.net | orders
-    recipients | ann@example.com | orders@example.net | orders
-    recipientDomains | ann@example.com | orders@example.net | partner
-    """)
+          '' | Ann+a@example.com | x@other.example | ann
+          '' | bob@example.com | x@other.example | company
+          '' | bob@sub.example.com | x@other.example | default
+          '' | '' | x@other.example | notifications
+          '' | ann@example.com | orders@example.net | ann
+          '' | a@other.example | ORDERS+1@example.net | orders
+          recipients | ann@example.com | orders@example.net | orders
+          recipientDomains | ann@example.com | orders@example.net | partner
+          """)
   void addresses_select_zones_in_the_order_of_the_document(
       String order, String sender, String recipient, String zone) throws Exception {
     var document =
         ClusterDocumentYaml.parse(
             """
-     routingOrder: [%s]
-     zones:
-       ann: { senders: [ann@example.com] }
-       company: { senders: ["@example.com"] }
-       notifications: { senders: ["<>"] }
-       orders: { recipients: [orders@example.net] }
-       partner: { recipientDomains: [example.net] }
-     """
+            routingOrder: [%s]
+            zones:
+              ann: { senders: [ann@example.com] }
+              company: { senders: ["@example.com"] }
+              notifications: { senders: ["<>"] }
+              orders: { recipients: [orders@example.net] }
+              partner: { recipientDomains: [example.net] }
+            """
                 .formatted(order),
             "zones.yaml");
     MessageRouter routing =

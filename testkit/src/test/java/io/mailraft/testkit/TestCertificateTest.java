@@ -25,13 +25,12 @@ class TestCertificateTest {
                     .getServerSocketFactory()
                     .createServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
       Future<?> handshake =
-          threads.submit(
-              () -> {
-                try (SSLSocket accepted = (SSLSocket) server.accept()) {
-                  accepted.startHandshake();
-                }
-                return true;
-              });
+          threads.submit(() -> {
+            try (SSLSocket accepted = (SSLSocket) server.accept()) {
+              accepted.startHandshake();
+            }
+            return true;
+          });
       try (SSLSocket client =
           (SSLSocket)
               SSLContext.getDefault()

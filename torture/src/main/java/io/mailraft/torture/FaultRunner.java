@@ -142,10 +142,8 @@ final class FaultRunner {
     return nodeNames.size() * 2 > cluster.nodes().size()
         || leadership
             .shardLeaders()
-            .map(
-                leaders ->
-                    leaders.stream()
-                        .anyMatch(leader -> leader.isEmpty() || nodeNames.contains(leader)))
+            .map(leaders ->
+                leaders.stream().anyMatch(leader -> leader.isEmpty() || nodeNames.contains(leader)))
             .orElse(true);
   }
 

@@ -119,14 +119,13 @@ final class MachineFaults {
         FaultKind.ONE_WAY,
         new NetworkFault(
             network,
-            forEachNode(
-                (all, node) -> {
-                  for (String other : all.nodes()) {
-                    if (!other.equals(node)) {
-                      all.oneWay(node, other);
-                    }
-                  }
-                })));
+            forEachNode((all, node) -> {
+              for (String other : all.nodes()) {
+                if (!other.equals(node)) {
+                  all.oneWay(node, other);
+                }
+              }
+            })));
     injectors.put(FaultKind.PART, new NetworkFault(network, MachineFaults::partition));
     return injectors;
   }

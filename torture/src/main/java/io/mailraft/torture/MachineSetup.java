@@ -118,10 +118,9 @@ final class MachineSetup implements AutoCloseable {
       NodeNetwork created = NodeNetwork.create(nodes);
       resources.push(created);
       network = Optional.of(created);
-      environments.replaceAll(
-          (node, environment) ->
-              environment.withNetwork(
-                  created.prefix(node), created.address(node), created.loopback(node)));
+      environments.replaceAll((node, environment) ->
+          environment.withNetwork(
+              created.prefix(node), created.address(node), created.loopback(node)));
     }
     for (String node : nodes) {
       if (faults.stream().anyMatch(NEEDS_DISK::contains)) {

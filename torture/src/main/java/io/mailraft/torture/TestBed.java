@@ -115,10 +115,9 @@ final class TestBed implements AutoCloseable {
     return "queue: { minFreeBytes: 128MiB, snapshotLogBytes: 24MiB }\n"
         + "delivery: { helo: \"${node}.example\""
         + servers
-            .map(
-                started ->
-                    " }\ndns: { servers: [\"%s:%d\"] }\n"
-                        .formatted(setup.sinkAddress(), started.dnsPort()))
+            .map(started ->
+                " }\ndns: { servers: [\"%s:%d\"] }\n"
+                    .formatted(setup.sinkAddress(), started.dnsPort()))
             .orElse(", " + SINK_SETTINGS + " }\n");
   }
 

@@ -167,14 +167,13 @@ public final class TortureMain implements Callable<Integer> {
             "",
             "Bugs for --plant: " + SeededBug.labels());
     line.setCaseInsensitiveEnumValuesAllowed(true);
-    line.setExecutionExceptionHandler(
-        (exception, commandLine, parseResult) -> {
-          err.println("torture/run: internal error: " + exception);
-          for (StackTraceElement frame : exception.getStackTrace()) {
-            err.println("  at " + frame);
-          }
-          return EXIT_INTERNAL;
-        });
+    line.setExecutionExceptionHandler((exception, commandLine, parseResult) -> {
+      err.println("torture/run: internal error: " + exception);
+      for (StackTraceElement frame : exception.getStackTrace()) {
+        err.println("  at " + frame);
+      }
+      return EXIT_INTERNAL;
+    });
     return line.execute(args);
   }
 

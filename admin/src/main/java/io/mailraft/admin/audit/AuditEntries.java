@@ -138,11 +138,10 @@ public final class AuditEntries implements AuditLog {
       // The client must not wait twice if there is no majority.
       Thread.ofVirtual()
           .name("audit")
-          .start(
-              () -> {
-                write(entry);
-                failuresWaiting.release();
-              });
+          .start(() -> {
+            write(entry);
+            failuresWaiting.release();
+          });
     }
   }
 

@@ -42,15 +42,14 @@ final class AuditRetention<T> {
   /** Returns the entries to delete. */
   List<T> surplus() {
     List<T> surplus = new ArrayList<>();
-    days.forEach(
-        (group, byDay) -> {
-          int kept = perDayMax(byDay.values(), group.failed() ? FAILURES_MAX : SUCCESSES_MAX);
-          for (List<T> day : byDay.values()) {
-            if (day.size() > kept) {
-              surplus.addAll(day.subList(kept / 2, kept / 2 + day.size() - kept));
-            }
-          }
-        });
+    days.forEach((group, byDay) -> {
+      int kept = perDayMax(byDay.values(), group.failed() ? FAILURES_MAX : SUCCESSES_MAX);
+      for (List<T> day : byDay.values()) {
+        if (day.size() > kept) {
+          surplus.addAll(day.subList(kept / 2, kept / 2 + day.size() - kept));
+        }
+      }
+    });
     return surplus;
   }
 

@@ -34,10 +34,8 @@ public final class HealthProblems {
     answers.forEach((node, answer) -> byNode.put(node, answer.getProblemsList()));
     byNode.put(self, ofNode(found));
     Map<NodeProblem, List<String>> nodes = new LinkedHashMap<>();
-    byNode.forEach(
-        (node, problems) ->
-            problems.forEach(
-                each -> nodes.computeIfAbsent(each, _ -> new ArrayList<>()).add(node)));
+    byNode.forEach((node, problems) ->
+        problems.forEach(each -> nodes.computeIfAbsent(each, _ -> new ArrayList<>()).add(node)));
     found.stream()
         .filter(each -> !each.isOfNode())
         .forEach(each -> nodes.put(message(each), List.of()));

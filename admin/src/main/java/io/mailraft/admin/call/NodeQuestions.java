@@ -77,22 +77,19 @@ public final class NodeQuestions {
   /** Asks each of some nodes its own question, and waits for the answers. */
   public Answers ask(Map<String, NodeQuestion> questions, Duration timeout) {
     Map<String, CompletableFuture<NodeAnswer>> asked = new TreeMap<>();
-    questions.forEach(
-        (node, question) ->
-            asked.put(
-                node,
-                queue.ask(node, question).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)));
+    questions.forEach((node, question) ->
+        asked.put(
+            node, queue.ask(node, question).orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)));
     Map<String, NodeAnswer> answers = new TreeMap<>();
     List<String> missing = new ArrayList<>();
-    asked.forEach(
-        (node, answer) -> {
-          try {
-            answers.put(node, answer.join());
-          } catch (CompletionException e) {
-            LOG.debug("no answer from a node node={}", node, e);
-            missing.add(node);
-          }
-        });
+    asked.forEach((node, answer) -> {
+      try {
+        answers.put(node, answer.join());
+      } catch (CompletionException e) {
+        LOG.debug("no answer from a node node={}", node, e);
+        missing.add(node);
+      }
+    });
     return new Answers(answers, missing);
   }
 }

@@ -93,9 +93,8 @@ final class DkimCheck {
         return Finding.pass(TOPIC, key.name() + " matches the key");
       }
       return DkimSample.verify(signingKey, record.get())
-          .map(
-              reason ->
-                  invalid(key.name() + " has the key, but does not verify a signature: " + reason))
+          .map(reason ->
+              invalid(key.name() + " has the key, but does not verify a signature: " + reason))
           .map(finding -> withRecord(finding, key))
           .orElseGet(
               () -> Finding.pass(TOPIC, key.name() + " matches the key, and verifies a signature"));

@@ -78,10 +78,9 @@ final class DmarcCheck {
     String name = "_dmarc." + found.domain();
     Optional<String> invalid =
         Stream.of("p", "sp", "np")
-            .filter(
-                tag ->
-                    (tag.equals("p") || tags.containsKey(tag))
-                        && !POLICIES.contains(tags.getOrDefault(tag, "")))
+            .filter(tag ->
+                (tag.equals("p") || tags.containsKey(tag))
+                    && !POLICIES.contains(tags.getOrDefault(tag, "")))
             .findFirst();
     String policy = invalid.isPresent() ? "none" : policy(domain, found);
     Finding record = Finding.pass(TOPIC, name + " has the policy " + policy);
@@ -116,10 +115,9 @@ final class DmarcCheck {
     }
     boolean spfAligned =
         spf.entrySet().stream()
-            .allMatch(
-                result ->
-                    result.getValue().orElseThrow()
-                        && isAligned(result.getKey(), domain, found, "aspf"));
+            .allMatch(result ->
+                result.getValue().orElseThrow()
+                    && isAligned(result.getKey(), domain, found, "aspf"));
     return List.of(
         record,
         alignment(

@@ -77,36 +77,32 @@ public final class DomainCheck {
       Map<String, Future<SpfCheck.Result>> spf = new TreeMap<>();
       Map<String, Future<Finding>> mx = new TreeMap<>();
       plan.envelopes()
-          .forEach(
-              (envelope, used) ->
-                  spf.put(envelope, threads.submit(() -> new SpfCheck(dns).check(envelope, used))));
+          .forEach((envelope, used) ->
+              spf.put(envelope, threads.submit(() -> new SpfCheck(dns).check(envelope, used))));
       for (String name : Sets.union(Set.of(domain), spf.keySet())) {
         mx.put(
             name,
-            threads.submit(
-                () ->
-                    new MxCheck(dns)
-                        .check(
-                            name,
-                            spf.containsKey(name),
-                            plan.reportsDomain().filter(_ -> !name.equals(domain)))));
+            threads.submit(() ->
+                new MxCheck(dns)
+                    .check(
+                        name,
+                        spf.containsKey(name),
+                        plan.reportsDomain().filter(_ -> !name.equals(domain)))));
       }
       DkimCheck.Result dkim = new DkimCheck(dns).check(domain, plan.keys());
       for (Future<List<Finding>> ofSource : ofSources) {
         findings.addAll(ofSource.get());
       }
       plan.waitingReturnPath()
-          .ifPresent(
-              own ->
-                  findings.add(
-                      Finding.fail(
-                              "return path",
-                              own
-                                  + " has no MX record that leads to this cluster, or no SPF record",
-                              "Until it has both, the mail has return paths in "
-                                  + plan.reportsDomain().orElseThrow()
-                                  + ".")
-                          .remedy("publish the records that are listed with the domain")));
+          .ifPresent(own ->
+              findings.add(
+                  Finding.fail(
+                          "return path",
+                          own + " has no MX record that leads to this cluster, or no SPF record",
+                          "Until it has both, the mail has return paths in "
+                              + plan.reportsDomain().orElseThrow()
+                              + ".")
+                      .remedy("publish the records that are listed with the domain")));
       Map<String, Optional<Boolean>> passes = new HashMap<>();
       for (Map.Entry<String, Future<SpfCheck.Result>> result : spf.entrySet()) {
         findings.addAll(result.getValue().get().findings());
@@ -144,15 +140,14 @@ public final class DomainCheck {
     List<Future<List<Finding>>> running = new ArrayList<>();
     for (SenderSource source : found) {
       running.add(
-          threads.submit(
-              () -> {
-                permits.acquire();
-                try {
-                  return check.check(source);
-                } finally {
-                  permits.release();
-                }
-              }));
+          threads.submit(() -> {
+            permits.acquire();
+            try {
+              return check.check(source);
+            } finally {
+              permits.release();
+            }
+          }));
     }
     return running;
   }

@@ -95,11 +95,8 @@ public record DomainRecords(
             DmarcCheck.PROPOSAL,
             record -> {
               Optional<Map.Entry<String, String>> found = new DmarcCheck(dns).published(name);
-              found.ifPresent(
-                  published ->
-                      record
-                          .setName("_dmarc." + published.getKey())
-                          .setValue(published.getValue()));
+              found.ifPresent(published ->
+                  record.setName("_dmarc." + published.getKey()).setValue(published.getValue()));
               return found.isPresent() ? PUBLISHED : MISSING;
             }));
     return records;
@@ -213,20 +210,19 @@ public record DomainRecords(
     }
     List<String> hosts = found.isEmpty() ? List.of(reportHost) : found;
     return hosts.stream()
-        .map(
-            host ->
-                record(
-                    "bounces",
-                    "MX",
-                    name,
-                    host,
-                    _ -> {
-                      List<String> published = dns.lookup(name, RecordType.MX);
-                      if (published.contains(host)) {
-                        return PUBLISHED;
-                      }
-                      return hosts.containsAll(published) ? MISSING : DIFFERS;
-                    }))
+        .map(host ->
+            record(
+                "bounces",
+                "MX",
+                name,
+                host,
+                _ -> {
+                  List<String> published = dns.lookup(name, RecordType.MX);
+                  if (published.contains(host)) {
+                    return PUBLISHED;
+                  }
+                  return hosts.containsAll(published) ? MISSING : DIFFERS;
+                }))
         .toList();
   }
 

@@ -29,13 +29,12 @@ record ExpectedDkimRecord(String name, String text, boolean signs, KeyReader pri
   static List<ExpectedDkimRecord> of(DkimKeys keys, Domain domain) {
     return domain.keys().stream()
         .filter(key -> key.signs() || key.waits())
-        .map(
-            key ->
-                new ExpectedDkimRecord(
-                    key.recordName(),
-                    key.stored().getRecord(),
-                    key.signs(),
-                    () -> keys.signingKey(domain, key)))
+        .map(key ->
+            new ExpectedDkimRecord(
+                key.recordName(),
+                key.stored().getRecord(),
+                key.signs(),
+                () -> keys.signingKey(domain, key)))
         .toList();
   }
 }

@@ -86,10 +86,9 @@ public final class RecipientProbe {
     String domain =
         EmailAddresses.domainOf(recipient)
             .filter(found -> recipient.indexOf('@') > 0)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "'" + recipient + "' is not an address such as ada@example.net"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "'" + recipient + "' is not an address such as ada@example.net"));
     Router rules = router.get();
     if (!zone.isEmpty() && !rules.zones().contains(zone)) {
       throw new IllegalArgumentException("unknown zone '" + zone + "'");

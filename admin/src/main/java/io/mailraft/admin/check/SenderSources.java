@@ -112,10 +112,8 @@ record SenderSources(
     }
     if (cluster.nodes().values().stream()
         .allMatch(node -> node.addresses().getSourcesCount() == 0)) {
-      defaultSources.forEach(
-          address ->
-              sources.add(
-                  new SenderSource(entry(self), address, heloNames.apply(self), zone.name())));
+      defaultSources.forEach(address ->
+          sources.add(new SenderSource(entry(self), address, heloNames.apply(self), zone.name())));
     }
   }
 
@@ -129,9 +127,8 @@ record SenderSources(
 
   private String heloOf(String source) {
     return cluster.nodes().values().stream()
-        .filter(
-            node ->
-                node.name().equals(source) || node.addresses().getSourcesList().contains(source))
+        .filter(node ->
+            node.name().equals(source) || node.addresses().getSourcesList().contains(source))
         .findFirst()
         .map(node -> heloNames.apply(node.name()))
         .orElse("");

@@ -65,23 +65,21 @@ public record SendingPlans(
     // A rule for harmful senders can move the mail of an account.
     Stream<ZoneConfig> ofRules =
         settings().senderRules().stream()
-            .filter(
-                rule ->
-                    closest.stream()
-                        .flatMap(domain -> domain.owners().stream())
-                        .anyMatch(owner -> !rule.except().contains(AccountIds.name(owner))))
+            .filter(rule ->
+                closest.stream()
+                    .flatMap(domain -> domain.owners().stream())
+                    .anyMatch(owner -> !rule.except().contains(AccountIds.name(owner))))
             .flatMap(rule -> rule.zone().map(sources.zones()::get).stream());
     List<ZoneConfig> zones =
         Stream.concat(sources.zonesOf(name).stream(), ofRules).distinct().toList();
     Map<String, List<SenderSource>> envelopes = new TreeMap<>();
     zones.stream()
         .collect(
-            Collectors.groupingBy(
-                zone ->
-                    reports
-                        .filter(all -> all.includes(zone))
-                        .map(all -> closest.flatMap(Domain::returnPathDomain).orElse(all.domain()))
-                        .orElse(name)))
+            Collectors.groupingBy(zone ->
+                reports
+                    .filter(all -> all.includes(zone))
+                    .map(all -> closest.flatMap(Domain::returnPathDomain).orElse(all.domain()))
+                    .orElse(name)))
         .forEach((envelope, used) -> envelopes.put(envelope, sources.of(used)));
     List<ExpectedDkimRecord> keys = new ArrayList<>();
     for (Domain domain : covering) {

@@ -172,11 +172,8 @@ final class SpfCheck {
     return sources.stream()
         .map(SenderSource::publicAddress)
         .distinct()
-        .map(
-            address ->
-                (address.getAddress().length == 4 ? "ip4:" : "ip6:")
-                    + address.getHostAddress()
-                    + " ")
+        .map(address ->
+            (address.getAddress().length == 4 ? "ip4:" : "ip6:") + address.getHostAddress() + " ")
         .collect(Collectors.joining());
   }
 

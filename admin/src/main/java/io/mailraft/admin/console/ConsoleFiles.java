@@ -101,19 +101,16 @@ public final class ConsoleFiles {
   /** Registers the page and its files with a server. */
   public void register(ServerBuilder server) {
     String folder = PREFIX + hash();
-    files.forEach(
-        (name, content) ->
-            server
-                .route()
-                .get(folder + "/" + name)
-                .build(
-                    compressed(
-                        headers(type(name))
-                            .set(
-                                HttpHeaderNames.CACHE_CONTROL,
-                                "public, max-age=31536000, immutable")
-                            .set(HttpHeaderNames.VARY, "accept-encoding"),
-                        content)));
+    files.forEach((name, content) ->
+        server
+            .route()
+            .get(folder + "/" + name)
+            .build(
+                compressed(
+                    headers(type(name))
+                        .set(HttpHeaderNames.CACHE_CONTROL, "public, max-age=31536000, immutable")
+                        .set(HttpHeaderNames.VARY, "accept-encoding"),
+                    content)));
     String imports = IMPORTS.replace("ASSETS", folder);
     String page =
         new String(WebJar.resource(FOLDER + "index.html"), StandardCharsets.UTF_8)
@@ -189,11 +186,10 @@ public final class ConsoleFiles {
 
   private String hash() {
     Hasher digest = Hashing.sha256().newHasher();
-    files.forEach(
-        (name, content) -> {
-          digest.putBytes(name.getBytes(StandardCharsets.UTF_8));
-          digest.putBytes(content);
-        });
+    files.forEach((name, content) -> {
+      digest.putBytes(name.getBytes(StandardCharsets.UTF_8));
+      digest.putBytes(content);
+    });
     return digest.hash().toString().substring(0, HASH_CHARS);
   }
 }

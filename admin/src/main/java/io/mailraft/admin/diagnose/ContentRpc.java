@@ -40,12 +40,11 @@ public final class ContentRpc {
     OpenMessage open =
         browser
             .message(MessageId.parse(id))
-            .orElseThrow(
-                () ->
-                    new NoSuchElementException(
-                        "no message "
-                            + id
-                            + " is in the queue; content is deleted when the last delivery ends"));
+            .orElseThrow(() ->
+                new NoSuchElementException(
+                    "no message "
+                        + id
+                        + " is in the queue; content is deleted when the last delivery ends"));
     MessageContent content = browser.content(open.id());
     ByteArrayOutputStream start = new ByteArrayOutputStream();
     while (start.size() < MESSAGE_BYTES_MAX) {

@@ -66,15 +66,13 @@ public final class DeliveryDiagnostics {
     MessageId id = MessageId.of(question.getId());
     return delivery
         .progress(id.toString(), question.getSeq())
-        .thenApply(
-            progress ->
-                Explained.newBuilder()
-                    .addAllReasons(
-                        progress
-                            .map(known -> List.of(reason(known)))
-                            .orElseGet(
-                                () -> question.getClaimed() ? List.of() : unclaimed(question)))
-                    .build());
+        .thenApply(progress ->
+            Explained.newBuilder()
+                .addAllReasons(
+                    progress
+                        .map(known -> List.of(reason(known)))
+                        .orElseGet(() -> question.getClaimed() ? List.of() : unclaimed(question)))
+                .build());
   }
 
   private Reason reason(ClaimProgress progress) {
@@ -119,13 +117,12 @@ public final class DeliveryDiagnostics {
       status.sites().forEach(way -> distinct.putIfAbsent(way.phase().text(), way));
       distinct.values().stream()
           .limit(NAMED_MAX)
-          .forEach(
-              way ->
-                  reasons.add(
-                      reason(
-                          name(way.phase()),
-                          from(way.source()) + describe(way.phase()),
-                          way.phase().since())));
+          .forEach(way ->
+              reasons.add(
+                  reason(
+                      name(way.phase()),
+                      from(way.source()) + describe(way.phase()),
+                      way.phase().since())));
     }
     if (reasons.isEmpty()) {
       reasons.add(limited(question.getDomain(), status, status.limit().get()));
@@ -137,15 +134,14 @@ public final class DeliveryDiagnostics {
     String sites =
         status.sites().stream()
             .limit(NAMED_MAX)
-            .map(
-                way ->
-                    "; %s from %s: %s, %d of %d connections"
-                        .formatted(
-                            way.site(),
-                            way.source(),
-                            way.phase().text(),
-                            way.connections(),
-                            way.window()))
+            .map(way ->
+                "; %s from %s: %s, %d of %d connections"
+                    .formatted(
+                        way.site(),
+                        way.source(),
+                        way.phase().text(),
+                        way.connections(),
+                        way.window()))
             .collect(Collectors.joining());
     return reason(
         "queued",
@@ -207,14 +203,13 @@ public final class DeliveryDiagnostics {
     String named =
         users.stream()
             .limit(NAMED_MAX)
-            .map(
-                use ->
-                    "%s%s %d (zone %s)"
-                        .formatted(
-                            use.site(),
-                            use.source().equals(DefaultSources.ANY) ? "" : " from " + use.source(),
-                            use.connections(),
-                            use.zone()))
+            .map(use ->
+                "%s%s %d (zone %s)"
+                    .formatted(
+                        use.site(),
+                        use.source().equals(DefaultSources.ANY) ? "" : " from " + use.source(),
+                        use.connections(),
+                        use.zone()))
             .collect(Collectors.joining(", ", ": ", ""));
     int others = users.size() - NAMED_MAX;
     return others > 0 ? named + ", " + others + " others" : named;
@@ -334,17 +329,15 @@ public final class DeliveryDiagnostics {
         + assignment
             .settings()
             .rate(counter)
-            .flatMap(
-                throttle ->
-                    throttle
-                        .rate()
-                        .map(
-                            rate ->
-                                " to "
-                                    + rate
-                                    + (throttle.per() == Throttle.Scope.CLUSTER
-                                        ? ""
-                                        : " per " + scope(throttle))))
+            .flatMap(throttle ->
+                throttle
+                    .rate()
+                    .map(rate ->
+                        " to "
+                            + rate
+                            + (throttle.per() == Throttle.Scope.CLUSTER
+                                ? ""
+                                : " per " + scope(throttle))))
             .orElse("")
         + " by the entry "
         + entry

@@ -62,13 +62,12 @@ public final class EffectiveSettingsRpc {
       settings.addAll(ofReceiver(request.getDomain(), request.getZone()));
     }
     EffectiveSettingsResponse.Builder response = EffectiveSettingsResponse.newBuilder();
-    settings.forEach(
-        setting ->
-            response.addSettings(
-                EffectiveSetting.newBuilder()
-                    .setKey(setting.key())
-                    .setValue(setting.value())
-                    .setOrigin(setting.origin())));
+    settings.forEach(setting ->
+        response.addSettings(
+            EffectiveSetting.newBuilder()
+                .setKey(setting.key())
+                .setValue(setting.value())
+                .setOrigin(setting.origin())));
     return response.build();
   }
 
@@ -95,21 +94,19 @@ public final class EffectiveSettingsRpc {
     return queue
         .settings()
         .flatMap(settings -> Optional.ofNullable(settings.zones().get(name)))
-        .orElseThrow(
-            () ->
-                Status.NOT_FOUND
-                    .withDescription("zone " + name + " not found; mailraft status lists the zones")
-                    .asRuntimeException());
+        .orElseThrow(() ->
+            Status.NOT_FOUND
+                .withDescription("zone " + name + " not found; mailraft status lists the zones")
+                .asRuntimeException());
   }
 
   private List<Setting> ofReceiver(String text, String zoneName) {
     String domain =
         DomainName.of(text)
-            .orElseThrow(
-                () ->
-                    Status.INVALID_ARGUMENT
-                        .withDescription(text + " is not a domain, like example.com")
-                        .asRuntimeException());
+            .orElseThrow(() ->
+                Status.INVALID_ARGUMENT
+                    .withDescription(text + " is not a domain, like example.com")
+                    .asRuntimeException());
     ZoneConfig zone = zone(zoneName.isEmpty() ? DEFAULT_ZONE : zoneName);
     NodeAssignment assignment = queue.assignment().orElseThrow();
     Route route =
@@ -139,10 +136,8 @@ public final class EffectiveSettingsRpc {
       node.get().stream()
           .filter(setting -> setting.key().equals(NODE_SECTION + key.name()))
           .findFirst()
-          .ifPresent(
-              setting ->
-                  known.put(
-                      key.name(), new Setting(key.name(), setting.value(), setting.origin())));
+          .ifPresent(setting ->
+              known.put(key.name(), new Setting(key.name(), setting.value(), setting.origin())));
     }
     int version = RuleVersions.common(queue.cluster().nodes().values());
     ReceiverResolver receivers =

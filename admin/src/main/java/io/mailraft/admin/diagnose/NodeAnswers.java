@@ -99,15 +99,14 @@ public final class NodeAnswers {
     CompletableFuture<NodeAnswer> answer = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("log-search")
-        .start(
-            () -> {
-              try {
-                answer.complete(NodeAnswer.newBuilder().setLog(log.search(question)).build());
-              } catch (IOException | InterruptedException | RuntimeException e) {
-                LOG.warn("search in the delivery log failed error=\"{}\"", e.toString());
-                answer.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            answer.complete(NodeAnswer.newBuilder().setLog(log.search(question)).build());
+          } catch (IOException | InterruptedException | RuntimeException e) {
+            LOG.warn("search in the delivery log failed error=\"{}\"", e.toString());
+            answer.completeExceptionally(e);
+          }
+        });
     return answer;
   }
 
@@ -115,24 +114,21 @@ public final class NodeAnswers {
     List<ZoneSite> sites = new ArrayList<>();
     queue
         .assignment()
-        .ifPresent(
-            assignment ->
-                assignment.settings().zones().keySet().stream()
-                    .filter(name -> zone.isEmpty() || zone.equals(name))
-                    .forEach(
-                        name ->
-                            delivery
-                                .siteReports(name)
-                                .forEach(report -> sites.add(new ZoneSite(name, report)))));
+        .ifPresent(assignment ->
+            assignment.settings().zones().keySet().stream()
+                .filter(name -> zone.isEmpty() || zone.equals(name))
+                .forEach(name ->
+                    delivery
+                        .siteReports(name)
+                        .forEach(report -> sites.add(new ZoneSite(name, report)))));
     return SitesAnswer.newBuilder()
         .setNotReady(queue.notReadyReason().orElse(""))
         .addAllProblems(HealthProblems.ofNode(checks.problems()))
         .addAllSites(
             sites.stream()
                 .sorted(
-                    Comparator.comparingInt(
-                            (ZoneSite site) ->
-                                site.report().waiting() + site.report().connections())
+                    Comparator.comparingInt((ZoneSite site) ->
+                            site.report().waiting() + site.report().connections())
                         .reversed())
                 .limit(SITES_MAX)
                 .map(this::state)
@@ -157,12 +153,11 @@ public final class NodeAnswers {
         report.sources().stream()
             .map(SiteStatus::phase)
             .min(Comparator.comparing(each -> !(each instanceof SiteStatus.Ready)));
-    phase.ifPresent(
-        each ->
-            state
-                .setPhase(DeliveryDiagnostics.name(each))
-                .setDetail(each instanceof SiteStatus.Ready ? "" : diagnostics.describe(each))
-                .setSinceMillis(each.since().toEpochMilli()));
+    phase.ifPresent(each ->
+        state
+            .setPhase(DeliveryDiagnostics.name(each))
+            .setDetail(each instanceof SiteStatus.Ready ? "" : diagnostics.describe(each))
+            .setSinceMillis(each.since().toEpochMilli()));
     return state.build();
   }
 
@@ -176,17 +171,16 @@ public final class NodeAnswers {
                 question.getConversations());
     TraceAnswer.Builder answer = TraceAnswer.newBuilder().setOver(read.over());
     read.lines()
-        .forEach(
-            line ->
-                answer.addLines(
-                    TracedLine.newBuilder()
-                        .setTimeMillis(line.time().toEpochMilli())
-                        .setConversation(line.conversation())
-                        .setHost(line.host())
-                        .setSource(line.source())
-                        .setDirection(line.direction().name().toLowerCase(Locale.ROOT))
-                        .setText(line.text())
-                        .setLast(line.last())));
+        .forEach(line ->
+            answer.addLines(
+                TracedLine.newBuilder()
+                    .setTimeMillis(line.time().toEpochMilli())
+                    .setConversation(line.conversation())
+                    .setHost(line.host())
+                    .setSource(line.source())
+                    .setDirection(line.direction().name().toLowerCase(Locale.ROOT))
+                    .setText(line.text())
+                    .setLast(line.last())));
     return answer.build();
   }
 }

@@ -50,14 +50,13 @@ public final class ProbeRpc {
             .setHost(result.host());
     result
         .details()
-        .ifPresent(
-            details ->
-                response.setTls(
-                    TlsText.of(
-                        details.tlsVersion(),
-                        details.tlsCipher(),
-                        details.tlsName(),
-                        details.tlsPolicy())));
+        .ifPresent(details ->
+            response.setTls(
+                TlsText.of(
+                    details.tlsVersion(),
+                    details.tlsCipher(),
+                    details.tlsName(),
+                    details.tlsPolicy())));
     return response.build();
   }
 }

@@ -58,17 +58,16 @@ public final class QuotaRpc {
         QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);
     usages.stream()
         .limit(USAGES_MAX)
-        .forEach(
-            usage ->
-                response.addUses(
-                    io.mailraft.api.admin.QuotaUse.newBuilder()
-                        .setScope(QuotaCounter.word(usage.counter().scope()))
-                        .setName(shownName(usage.counter(), ids))
-                        .setUnit(QuotaCounter.word(usage.counter().unit()))
-                        .setPeriod(QuotaCounter.word(usage.counter().period()))
-                        .setLimit(usage.limit())
-                        .setUsed(usage.used())
-                        .setUntilMillis(usage.untilMillis())));
+        .forEach(usage ->
+            response.addUses(
+                io.mailraft.api.admin.QuotaUse.newBuilder()
+                    .setScope(QuotaCounter.word(usage.counter().scope()))
+                    .setName(shownName(usage.counter(), ids))
+                    .setUnit(QuotaCounter.word(usage.counter().unit()))
+                    .setPeriod(QuotaCounter.word(usage.counter().period()))
+                    .setLimit(usage.limit())
+                    .setUsed(usage.used())
+                    .setUntilMillis(usage.untilMillis())));
     return response.build();
   }
 

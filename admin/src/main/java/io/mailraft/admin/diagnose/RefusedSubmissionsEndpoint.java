@@ -98,9 +98,8 @@ public final class RefusedSubmissionsEndpoint {
   private KeyedPermits.Permit acquire(String client) throws ApiException {
     return limiter
         .acquire(client)
-        .orElseThrow(
-            () ->
-                ApiException.tooMany(
-                    "searches for refused submissions", limiter.hasFairShare(client), RETRY_AFTER));
+        .orElseThrow(() ->
+            ApiException.tooMany(
+                "searches for refused submissions", limiter.hasFairShare(client), RETRY_AFTER));
   }
 }

@@ -127,13 +127,12 @@ public final class RouteRpc {
             .setMatch(decision.match());
     decision
         .refused()
-        .forEach(
-            skipped ->
-                route.addRefused(
-                    RefusedZone.newBuilder()
-                        .setZone(skipped.zone())
-                        .setRule(skipped.rule().key())
-                        .setReason(skipped.reason().text())));
+        .forEach(skipped ->
+            route.addRefused(
+                RefusedZone.newBuilder()
+                    .setZone(skipped.zone())
+                    .setRule(skipped.rule().key())
+                    .setReason(skipped.reason().text())));
     return route;
   }
 
@@ -144,14 +143,11 @@ public final class RouteRpc {
     return listeners.stream()
         .filter(listener -> listener.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    quoted(name)
-                        + " is not an SMTP listener of this node; it has "
-                        + listeners.stream()
-                            .map(SmtpConfig::name)
-                            .collect(Collectors.joining(", "))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                quoted(name)
+                    + " is not an SMTP listener of this node; it has "
+                    + listeners.stream().map(SmtpConfig::name).collect(Collectors.joining(", "))));
   }
 
   private static ParsedHeaders headers(List<String> fields, SmtpConfig listener) {
@@ -189,10 +185,9 @@ public final class RouteRpc {
 
   private static String domain(String recipient) {
     return EmailAddresses.domainOf(recipient)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    quoted(recipient) + " is not a recipient address such as user@example.com"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                quoted(recipient) + " is not a recipient address such as user@example.com"));
   }
 
   private static Optional<InetAddress> origin(String address) {

@@ -88,15 +88,13 @@ public final class WaitingReasons {
     for (QueueRow.Builder row : rows) {
       Optional.ofNullable(groups.get(row.getName()))
           .flatMap(QueueTally.Group::largestPart)
-          .ifPresent(
-              part -> {
-                row.setReasonDeliveries(part.count())
-                    .setReason(
-                        WaitReason.newBuilder().setPhase(phase(part)).setDetail(part.reply()));
-                if (part.state() != State.DEFERRED && asked.size() < ASKED_MAX) {
-                  asked.put(row, of(part.example(), TIMEOUT));
-                }
-              });
+          .ifPresent(part -> {
+            row.setReasonDeliveries(part.count())
+                .setReason(WaitReason.newBuilder().setPhase(phase(part)).setDetail(part.reply()));
+            if (part.state() != State.DEFERRED && asked.size() < ASKED_MAX) {
+              asked.put(row, of(part.example(), TIMEOUT));
+            }
+          });
     }
     asked.forEach((row, answer) -> answer.join().ifPresent(row::setReason));
   }

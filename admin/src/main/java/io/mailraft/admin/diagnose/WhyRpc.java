@@ -106,12 +106,11 @@ public final class WhyRpc {
     WhyResponse.Builder response =
         WhyResponse.newBuilder().setId(id.toString()).setNowMillis(clock.millis());
     Optional<OpenMessage> message = queue.browser().message(id);
-    message.ifPresent(
-        open ->
-            response
-                .setSender(open.envelope().getSender())
-                .setSubject(open.envelope().getSubject())
-                .setAcceptedMillis(open.envelope().getAcceptedMillis()));
+    message.ifPresent(open ->
+        response
+            .setSender(open.envelope().getSender())
+            .setSubject(open.envelope().getSubject())
+            .setAcceptedMillis(open.envelope().getAcceptedMillis()));
     List<Explanation> explanations = new ArrayList<>();
     int queried = 0;
     for (ListedDelivery row : rows.subList(0, Math.min(rows.size(), DELIVERIES_MAX))) {
@@ -128,16 +127,14 @@ public final class WhyRpc {
     Map<Integer, Attempt> attempts = lastAttempts(id);
     StoredIncidents incidents = queue.incidents(id);
     WaitEstimates estimates = queue.estimates();
-    explanations.forEach(
-        explanation ->
-            response.addDeliveries(
-                delivery(
-                        explanation.row(),
-                        attempts.getOrDefault(
-                            explanation.row().seq(), Attempt.getDefaultInstance()))
-                    .mergeFrom(turn(explanation, estimates))
-                    .addAllReasons(reasons(explanation))
-                    .addAllReasons(incidents(explanation.row(), incidents))));
+    explanations.forEach(explanation ->
+        response.addDeliveries(
+            delivery(
+                    explanation.row(),
+                    attempts.getOrDefault(explanation.row().seq(), Attempt.getDefaultInstance()))
+                .mergeFrom(turn(explanation, estimates))
+                .addAllReasons(reasons(explanation))
+                .addAllReasons(incidents(explanation.row(), incidents))));
     return response.setMore(rows.size() > DELIVERIES_MAX).build();
   }
 
@@ -149,10 +146,9 @@ public final class WhyRpc {
     if (!explanation.nodes().isEmpty()) {
       estimates
           .of(explanation.row())
-          .ifPresent(
-              estimate ->
-                  turn.setAhead(estimate.ahead())
-                      .setEstimatedMillis(estimate.time().map(Instant::toEpochMilli).orElse(0L)));
+          .ifPresent(estimate ->
+              turn.setAhead(estimate.ahead())
+                  .setEstimatedMillis(estimate.time().map(Instant::toEpochMilli).orElse(0L)));
     }
     return turn.build();
   }
@@ -291,11 +287,10 @@ public final class WhyRpc {
     }
     return answer.join().getReasonsList().stream()
         .filter(nodeReason -> relevant || !nodeReason.getAwaited().isEmpty())
-        .map(
-            nodeReason ->
-                reason(node, nodeReason.getPhase(), nodeReason.getDetail()).toBuilder()
-                    .setForMillis(nodeReason.getForMillis())
-                    .build())
+        .map(nodeReason ->
+            reason(node, nodeReason.getPhase(), nodeReason.getDetail()).toBuilder()
+                .setForMillis(nodeReason.getForMillis())
+                .build())
         .toList();
   }
 
@@ -362,16 +357,15 @@ public final class WhyRpc {
         .filter(pause -> pause.concerns(delivery.getDomain()))
         .filter(pause -> SitePattern.matches(SitePattern.withoutPort(pause.site()), host))
         .limit(PAUSES_MAX)
-        .map(
-            pause ->
-                reason(
-                    "",
-                    "source blocklisted",
-                    "%s is paused for %s; %s"
-                        .formatted(
-                            pause.source(),
-                            pause.domain().orElse("all domains at " + pause.site()),
-                            end(pause))))
+        .map(pause ->
+            reason(
+                "",
+                "source blocklisted",
+                "%s is paused for %s; %s"
+                    .formatted(
+                        pause.source(),
+                        pause.domain().orElse("all domains at " + pause.site()),
+                        end(pause))))
         .toList();
   }
 

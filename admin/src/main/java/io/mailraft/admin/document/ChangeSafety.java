@@ -73,27 +73,24 @@ final class ChangeSafety {
     current.ifPresent(settings -> names.entrySet().removeAll(settings.secretNames().entrySet()));
     return names.entrySet().stream()
         .filter(reference -> !exists.test(reference.getValue()))
-        .map(
-            reference ->
-                "%s: there is no secret '%s'; store it first: mailraft secret set %s"
-                    .formatted(reference.getKey(), reference.getValue(), reference.getValue()))
+        .map(reference ->
+            "%s: there is no secret '%s'; store it first: mailraft secret set %s"
+                .formatted(reference.getKey(), reference.getValue(), reference.getValue()))
         .toList();
   }
 
   /** Returns one line for each zone that accounts have by name, and that a document lacks. */
   static List<String> missingZones(ClusterDocumentSettings settings, Stream<Account> accounts) {
     SetMultimap<String, String> users = TreeMultimap.create();
-    accounts.forEach(
-        account ->
-            Stream.concat(
-                    account.limits().policy().ownZone().stream(), account.limits().zones().stream())
-                .filter(zone -> !settings.zones().containsKey(zone))
-                .forEach(zone -> users.put(zone, account.name())));
+    accounts.forEach(account ->
+        Stream.concat(
+                account.limits().policy().ownZone().stream(), account.limits().zones().stream())
+            .filter(zone -> !settings.zones().containsKey(zone))
+            .forEach(zone -> users.put(zone, account.name())));
     return users.keySet().stream()
-        .map(
-            zone ->
-                "the document has no zone %s, so the mail of these accounts uses other zones or is refused: %s; change them with mailraft account set"
-                    .formatted(zone, named(List.copyOf(users.get(zone)))))
+        .map(zone ->
+            "the document has no zone %s, so the mail of these accounts uses other zones or is refused: %s; change them with mailraft account set"
+                .formatted(zone, named(List.copyOf(users.get(zone)))))
         .toList();
   }
 
@@ -104,12 +101,9 @@ final class ChangeSafety {
     current.ifPresent(
         settings -> changed.entrySet().removeAll(settings.webhooks().endpoints().entrySet()));
     return changed.values().stream()
-        .flatMap(
-            webhook ->
-                EndpointAddresses.problem(webhook).stream()
-                    .map(
-                        problem ->
-                            "webhooks.endpoints.%s.url: %s".formatted(webhook.name(), problem)))
+        .flatMap(webhook ->
+            EndpointAddresses.problem(webhook).stream()
+                .map(problem -> "webhooks.endpoints.%s.url: %s".formatted(webhook.name(), problem)))
         .toList();
   }
 
@@ -209,9 +203,8 @@ final class ChangeSafety {
           + named(
               cluster.nodes().values().stream()
                   .filter(NodeRecord::live)
-                  .map(
-                      node ->
-                          node.name() + ": " + String.join(" ", node.addresses().getSourcesList()))
+                  .map(node ->
+                      node.name() + ": " + String.join(" ", node.addresses().getSourcesList()))
                   .sorted()
                   .toList())
           + "); give the zone a pool, or add another address to node.addresses of a node";
@@ -220,10 +213,9 @@ final class ChangeSafety {
     List<String> stopped =
         cluster.nodes().values().stream()
             .filter(node -> !node.live())
-            .filter(
-                node ->
-                    sources.contains(node.name())
-                        || node.addresses().getSourcesList().stream().anyMatch(sources::contains))
+            .filter(node ->
+                sources.contains(node.name())
+                    || node.addresses().getSourcesList().stream().anyMatch(sources::contains))
             .map(NodeRecord::name)
             .sorted()
             .toList();
@@ -269,10 +261,9 @@ final class ChangeSafety {
     }
     return settings.senderRules().stream()
         .filter(rule -> rule.when() == SenderRule.Trigger.COMPLAINTS && rule.isSanction())
-        .map(
-            rule ->
-                "complaints that arrive by mail cannot start the action %s; name your feedback loops in reports.trusted"
-                    .formatted(rule.action().id()))
+        .map(rule ->
+            "complaints that arrive by mail cannot start the action %s; name your feedback loops in reports.trusted"
+                .formatted(rule.action().id()))
         .distinct()
         .toList();
   }

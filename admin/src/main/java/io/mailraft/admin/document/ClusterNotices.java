@@ -49,15 +49,14 @@ public final class ClusterNotices {
     List<Problem> all = new ArrayList<>();
     queue
         .refusedZones()
-        .forEach(
-            (zone, reply) ->
-                all.add(
-                    warning(
-                        "the next hop of zone %s accepts no mail, so the mail waits: %s"
-                            .formatted(zone, reply),
-                        "check the account at the provider; then run \"mailraft message retry --zone "
-                            + zone
-                            + " --reason TEXT\"")));
+        .forEach((zone, reply) ->
+            all.add(
+                warning(
+                    "the next hop of zone %s accepts no mail, so the mail waits: %s"
+                        .formatted(zone, reply),
+                    "check the account at the provider; then run \"mailraft message retry --zone "
+                        + zone
+                        + " --reason TEXT\"")));
     for (String setting : queue.health().unequalSettings()) {
       all.add(
           warning(setting, "set the same value on all nodes, and restart those that you change"));
@@ -90,12 +89,11 @@ public final class ClusterNotices {
         .assignment()
         .map(NodeAssignment::notUnderstood)
         .filter(problems -> !problems.isEmpty())
-        .ifPresent(
-            problems ->
-                all.add(
-                    "this node does not support all settings of the cluster document and does not"
-                        + " deliver for the zones that use them; upgrade this node: "
-                        + problems));
+        .ifPresent(problems ->
+            all.add(
+                "this node does not support all settings of the cluster document and does not"
+                    + " deliver for the zones that use them; upgrade this node: "
+                    + problems));
     for (Member member : queue.members().present()) {
       String obstacle = queue.members().obstacle(member.name());
       if (member.state() != Member.State.ACTIVE && !obstacle.isEmpty()) {
@@ -110,12 +108,11 @@ public final class ClusterNotices {
     queue
         .health()
         .logTimeAhead()
-        .ifPresent(
-            ahead ->
-                all.add(
-                    "the time of the queue is "
-                        + ahead.toSeconds()
-                        + " s ahead, because clocks were set back; it runs a tenth slower until it is right"));
+        .ifPresent(ahead ->
+            all.add(
+                "the time of the queue is "
+                    + ahead.toSeconds()
+                    + " s ahead, because clocks were set back; it runs a tenth slower until it is right"));
     queue
         .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.unowned(document, queue.cluster())));
@@ -146,13 +143,12 @@ public final class ClusterNotices {
         .distinct()
         .sorted()
         .flatMap(name -> queue.settings().map(settings -> settings.zones().get(name)).stream())
-        .map(
-            zone ->
-                zone.isUnlimited()
-                    ? "mail of zone %s waits for connections; raise the heap or the limit of open files"
-                        .formatted(zone.name())
-                    : "mail of zone %1$s waits for connections (limit %2$d); raise zones.%1$s.connections if the receivers allow it"
-                        .formatted(zone.name(), zone.connections()))
+        .map(zone ->
+            zone.isUnlimited()
+                ? "mail of zone %s waits for connections; raise the heap or the limit of open files"
+                    .formatted(zone.name())
+                : "mail of zone %1$s waits for connections (limit %2$d); raise zones.%1$s.connections if the receivers allow it"
+                    .formatted(zone.name(), zone.connections()))
         .toList();
   }
 
@@ -160,18 +156,16 @@ public final class ClusterNotices {
     Instant now = queue.clusterClock().instant();
     return queue.settings().stream()
         .flatMap(settings -> settings.zones().values().stream())
-        .filter(
-            zone ->
-                queue
-                        .control()
-                        .slots()
-                        .next(SlotSpacing.dated(Throttle.DAILY + zone.name(), now))
-                        .orElse(0)
-                    >= zone.dailyLimit().orElse(Integer.MAX_VALUE))
-        .map(
-            zone ->
-                "zone %s has reached its dailyLimit of %d; further mail waits until 00:00 UTC"
-                    .formatted(zone.name(), zone.dailyLimit().orElseThrow()))
+        .filter(zone ->
+            queue
+                    .control()
+                    .slots()
+                    .next(SlotSpacing.dated(Throttle.DAILY + zone.name(), now))
+                    .orElse(0)
+                >= zone.dailyLimit().orElse(Integer.MAX_VALUE))
+        .map(zone ->
+            "zone %s has reached its dailyLimit of %d; further mail waits until 00:00 UTC"
+                .formatted(zone.name(), zone.dailyLimit().orElseThrow()))
         .toList();
   }
 

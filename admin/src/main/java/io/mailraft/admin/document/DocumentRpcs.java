@@ -128,10 +128,9 @@ public final class DocumentRpcs {
     }
     ComputePool.SHARED
         .run("script", () -> ScriptRpc.problem(next.settings()))
-        .ifPresent(
-            problem -> {
-              throw error(Status.INVALID_ARGUMENT, problem);
-            });
+        .ifPresent(problem -> {
+          throw error(Status.INVALID_ARGUMENT, problem);
+        });
     Optional<Duration> confirm = confirmWithin(request);
     OptionalLong expected = expected(request, next);
     try {
@@ -347,12 +346,11 @@ public final class DocumentRpcs {
       DocumentConfirmation.Pending confirmed =
           confirmation
               .confirm()
-              .orElseThrow(
-                  () ->
-                      error(
-                          Status.FAILED_PRECONDITION,
-                          "no version of the cluster document waits for a confirmation; mailraft"
-                              + " config history shows whether it was rolled back"));
+              .orElseThrow(() ->
+                  error(
+                      Status.FAILED_PRECONDITION,
+                      "no version of the cluster document waits for a confirmation; mailraft"
+                          + " config history shows whether it was rolled back"));
       LOG.info("cluster document confirmed version={}", confirmed.version());
       return ConfirmDocumentResponse.newBuilder().setVersion(confirmed.version()).build();
     } catch (QueueException e) {
@@ -424,22 +422,21 @@ public final class DocumentRpcs {
     String advice = "get the current version and repeat the change there";
     return documents
         .version(expected)
-        .map(
-            base ->
-                error(
-                    Status.ABORTED,
-                    state
-                        + ".\nIf your document contains the following changes, set its version to "
-                        + present.version()
-                        + ". Otherwise "
-                        + advice
-                        + ":\n"
-                        + DocumentDiff.between(
-                            title(expected),
-                            base.yaml(),
-                            title(present.version()),
-                            present.yaml(),
-                            DIFF_CHARS_MAX)))
+        .map(base ->
+            error(
+                Status.ABORTED,
+                state
+                    + ".\nIf your document contains the following changes, set its version to "
+                    + present.version()
+                    + ". Otherwise "
+                    + advice
+                    + ":\n"
+                    + DocumentDiff.between(
+                        title(expected),
+                        base.yaml(),
+                        title(present.version()),
+                        present.yaml(),
+                        DIFF_CHARS_MAX)))
         .orElseGet(() -> error(Status.ABORTED, state + ", which is no longer stored; " + advice));
   }
 
@@ -451,12 +448,11 @@ public final class DocumentRpcs {
             ? documents.present()
             : documents
                 .version(requested)
-                .orElseThrow(
-                    () ->
-                        error(
-                            Status.NOT_FOUND,
-                            "cluster document %s not found; available versions: %s"
-                                .formatted(Long.toUnsignedString(requested), availableVersions())));
+                .orElseThrow(() ->
+                    error(
+                        Status.NOT_FOUND,
+                        "cluster document %s not found; available versions: %s"
+                            .formatted(Long.toUnsignedString(requested), availableVersions())));
     if (document.version() == 0) {
       throw error(
           Status.NOT_FOUND,

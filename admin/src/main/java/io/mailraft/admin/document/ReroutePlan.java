@@ -76,21 +76,20 @@ final class ReroutePlan {
     check(existing);
     Map<String, String> reroutes = new TreeMap<>();
     List<String> problems = new ArrayList<>();
-    existing.forEach(
-        (removed, target) -> {
-          if (!after.contains(removed)) {
-            Optional<String> next =
-                Optional.ofNullable(requested.get(removed))
-                    .or(() -> Optional.of(target).filter(after::contains))
-                    .or(() -> requestedTarget(target));
-            next.ifPresentOrElse(
-                zone -> reroutes.put(removed, zone),
-                () ->
-                    problems.add(
-                        "the removed zone %s is rerouted to the zone %s, which would be removed too"
-                            .formatted(removed, target)));
-          }
-        });
+    existing.forEach((removed, target) -> {
+      if (!after.contains(removed)) {
+        Optional<String> next =
+            Optional.ofNullable(requested.get(removed))
+                .or(() -> Optional.of(target).filter(after::contains))
+                .or(() -> requestedTarget(target));
+        next.ifPresentOrElse(
+            zone -> reroutes.put(removed, zone),
+            () ->
+                problems.add(
+                    "the removed zone %s is rerouted to the zone %s, which would be removed too"
+                        .formatted(removed, target)));
+      }
+    });
     for (String removed : otherRemovedZones(existing.keySet())) {
       Optional<String> target = requestedTarget(removed);
       if (target.isPresent()) {
@@ -112,24 +111,23 @@ final class ReroutePlan {
   }
 
   private void check(Map<String, String> existing) {
-    requested.forEach(
-        (zone, target) -> {
-          if (!after.contains(target)) {
-            throw new IllegalArgumentException(
-                "cannot reroute to %s: the new document has no such zone".formatted(target));
-          }
-          if (after.contains(zone)) {
-            throw new IllegalArgumentException(
-                "cannot reroute the zone %s: the new document contains it".formatted(zone));
-          }
-          if (!zone.equals(ALL)
-              && !before.contains(zone)
-              && !existing.containsKey(zone)
-              && !openDeliveries.containsKey(zone)) {
-            throw new IllegalArgumentException(
-                "cannot reroute the zone " + zone + ": there is no such zone");
-          }
-        });
+    requested.forEach((zone, target) -> {
+      if (!after.contains(target)) {
+        throw new IllegalArgumentException(
+            "cannot reroute to %s: the new document has no such zone".formatted(target));
+      }
+      if (after.contains(zone)) {
+        throw new IllegalArgumentException(
+            "cannot reroute the zone %s: the new document contains it".formatted(zone));
+      }
+      if (!zone.equals(ALL)
+          && !before.contains(zone)
+          && !existing.containsKey(zone)
+          && !openDeliveries.containsKey(zone)) {
+        throw new IllegalArgumentException(
+            "cannot reroute the zone " + zone + ": there is no such zone");
+      }
+    });
   }
 
   /** Returns removed zones that have no existing reroute. */

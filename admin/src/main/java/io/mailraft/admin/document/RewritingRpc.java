@@ -128,10 +128,9 @@ public final class RewritingRpc {
           new RecipientAddress(
               recipient,
               EmailAddresses.domainOf(recipient)
-                  .orElseThrow(
-                      () ->
-                          new IllegalArgumentException(
-                              "'" + recipient + "' is not an address like ann@example.com"))));
+                  .orElseThrow(() ->
+                      new IllegalArgumentException(
+                          "'" + recipient + "' is not an address like ann@example.com"))));
     }
     if (recipients.isEmpty()) {
       throw new IllegalArgumentException("the message has no recipients");

@@ -54,10 +54,9 @@ public final class ScriptRpc {
               .setHeaders(trial.headers());
       trial
           .decisions()
-          .forEach(
-              (function, decision) ->
-                  response.addDecisions(
-                      FunctionDecision.newBuilder().setFunction(function).setDecision(decision)));
+          .forEach((function, decision) ->
+              response.addDecisions(
+                  FunctionDecision.newBuilder().setFunction(function).setDecision(decision)));
       return response.build();
     } catch (IllegalArgumentException | ScriptException e) {
       throw Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException();

@@ -29,11 +29,10 @@ public final class DkimKeyService extends DkimKeysGrpc.DkimKeysImplBase {
 
   private static String selector(String text) {
     return DomainName.selector(text)
-        .orElseThrow(
-            () ->
-                error(
-                    Status.INVALID_ARGUMENT,
-                    "invalid selector; expected letters, digits and hyphens, like mail2026"));
+        .orElseThrow(() ->
+            error(
+                Status.INVALID_ARGUMENT,
+                "invalid selector; expected letters, digits and hyphens, like mail2026"));
   }
 
   @Override

@@ -73,29 +73,27 @@ public final class DomainEndpoints {
             DomainFormat.RESEND,
             "/resend/domains",
             DomainFormat.RESEND)
-        .forEach(
-            (path, format) -> {
-              ErrorFormat errors = format.errors();
-              server
-                  .route()
-                  .get(path)
-                  .build(
-                      calls.reading(
-                          in(format, this::list), errors, "limit", cursorParameter(format)));
-              server.route().post(path).build(calls.changing(in(format, this::add), errors));
-              server
-                  .route()
-                  .get(path + "/{domain}")
-                  .build(calls.reading(in(format, this::show), errors));
-              server
-                  .route()
-                  .delete(path + "/{domain}")
-                  .build(calls.changing(in(format, this::remove), errors));
-              server
-                  .route()
-                  .post(path + "/{domain}/verify")
-                  .build(calls.changing(in(format, this::verify), errors));
-            });
+        .forEach((path, format) -> {
+          ErrorFormat errors = format.errors();
+          server
+              .route()
+              .get(path)
+              .build(
+                  calls.reading(in(format, this::list), errors, "limit", cursorParameter(format)));
+          server.route().post(path).build(calls.changing(in(format, this::add), errors));
+          server
+              .route()
+              .get(path + "/{domain}")
+              .build(calls.reading(in(format, this::show), errors));
+          server
+              .route()
+              .delete(path + "/{domain}")
+              .build(calls.changing(in(format, this::remove), errors));
+          server
+              .route()
+              .post(path + "/{domain}/verify")
+              .build(calls.changing(in(format, this::verify), errors));
+        });
     server
         .route()
         .post("/v1/domains/{domain}/rotate")
@@ -123,10 +121,8 @@ public final class DomainEndpoints {
   private KeyedPermits.Permit acquire(String client) throws ApiException {
     return limiter
         .acquire(client)
-        .orElseThrow(
-            () ->
-                ApiException.tooMany(
-                    "calls for domains", limiter.hasFairShare(client), RETRY_AFTER));
+        .orElseThrow(() ->
+            ApiException.tooMany("calls for domains", limiter.hasFairShare(client), RETRY_AFTER));
   }
 
   private Domain own(HttpCall exchange, Account account) throws AccountException {
@@ -152,9 +148,8 @@ public final class DomainEndpoints {
         domains
             .store()
             .ofAccount(account.id())
-            .filter(
-                domain ->
-                    domain.name().compareTo(after) > 0 && account.limits().keyAllows(domain.name()))
+            .filter(domain ->
+                domain.name().compareTo(after) > 0 && account.limits().keyAllows(domain.name()))
             .limit(limit + 1L)
             .map(domain -> format.json(views.summary(domain)))
             .toList();
@@ -243,11 +238,10 @@ public final class DomainEndpoints {
     String domain =
         DomainName.of(text)
             .filter(name -> name.indexOf('.') > 0)
-            .orElseThrow(
-                () ->
-                    new InputException(
-                        Fault.INVALID_PARAMETER,
-                        InputException.quoted(text) + " is not a domain such as example.com"));
+            .orElseThrow(() ->
+                new InputException(
+                    Fault.INVALID_PARAMETER,
+                    InputException.quoted(text) + " is not a domain such as example.com"));
     // The findings name the DKIM keys and the source addresses of the domain.
     if (!shared.access().readsAll(exchange)
         && shared.context().rights(exchange).problem(domain).isPresent()) {

@@ -29,12 +29,11 @@ enum DomainFormat {
       ArrayNode keys = json.putArray("keys");
       domain
           .getKeysList()
-          .forEach(
-              key ->
-                  keys.addObject()
-                      .put("selector", key.getSelector())
-                      .put("algorithm", key.getAlgorithm())
-                      .put("state", key.getState()));
+          .forEach(key ->
+              keys.addObject()
+                  .put("selector", key.getSelector())
+                  .put("algorithm", key.getAlgorithm())
+                  .put("state", key.getState()));
       for (DnsRecordInfo record : domain.getRecordsList()) {
         add(json, record)
             .put("purpose", record.getPurpose())

@@ -66,18 +66,13 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
     Set<String> before = views.senders(name);
     List<String> limited =
         owners.orElse(List.of()).stream()
-            .filter(
-                id ->
-                    !id.equals(DomainOwners.ALL_ACCOUNTS)
-                        && !accounts.hasAnyDomain(id)
-                        && !accounts.policy(id).foreignFrom()
-                        && accounts
-                            .reservations()
-                            .filter(now -> !now.needsOwnDomain(id))
-                            .isPresent())
-            .map(
-                id ->
-                    "From now on, " + AccountIds.name(id) + " can send only from its own domains.")
+            .filter(id ->
+                !id.equals(DomainOwners.ALL_ACCOUNTS)
+                    && !accounts.hasAnyDomain(id)
+                    && !accounts.policy(id).foreignFrom()
+                    && accounts.reservations().filter(now -> !now.needsOwnDomain(id)).isPresent())
+            .map(id ->
+                "From now on, " + AccountIds.name(id) + " can send only from its own domains.")
             .toList();
     List<String> earlier = domains.store().named(name).map(Domain::owners).orElse(List.of());
     Domain changed =
@@ -97,10 +92,9 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
   private List<String> others(Domain domain, List<String> earlierOwners) {
     return Stream.concat(
             domains.store().claims(domain.name()).stream()
-                .map(
-                    claim ->
-                        AccountIds.name(claim.owners().getFirst())
-                            + " has added this domain itself; it stays pending for that account."),
+                .map(claim ->
+                    AccountIds.name(claim.owners().getFirst())
+                        + " has added this domain itself; it stays pending for that account."),
             earlierOwners.stream()
                 .filter(id -> !domain.owners().contains(id))
                 .flatMap(domains.store()::ofAccount)
@@ -115,12 +109,11 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
         ? name
         : accounts
             .idOf(name)
-            .orElseThrow(
-                () ->
-                    new NoSuchElementException(
-                        "there is no account "
-                            + name
-                            + "; add it first with \"mailraft account add\""));
+            .orElseThrow(() ->
+                new NoSuchElementException(
+                    "there is no account "
+                        + name
+                        + "; add it first with \"mailraft account add\""));
   }
 
   @Override
@@ -185,11 +178,10 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
               domains
                   .store()
                   .find(name)
-                  .map(
-                      found ->
-                          found.active()
-                              ? "The name is now a part of " + found.name() + "."
-                              : "No account can send from it until it is added again.")
+                  .map(found ->
+                      found.active()
+                          ? "The name is now a part of " + found.name() + "."
+                          : "No account can send from it until it is added again.")
                   .orElse(
                       "The name is free: accounts without own domains can send from it, unsigned.");
           return RemoveDomainResponse.newBuilder()

@@ -80,10 +80,9 @@ public final class DomainViews {
       // Only somebody who controls the domain learns that it has an owner.
       boolean proved =
           needed.stream()
-              .anyMatch(
-                  record ->
-                      record.getPurpose().equals("DKIM")
-                          && record.getStatus().equals(DomainRecords.PUBLISHED));
+              .anyMatch(record ->
+                  record.getPurpose().equals("DKIM")
+                      && record.getStatus().equals(DomainRecords.PUBLISHED));
       info.addNotices(
           proved && store.named(domain.name()).filter(Domain::isActive).isPresent()
               ? "The domain has another owner. That owner or the operator must remove it first."

@@ -102,13 +102,12 @@ public final class AdminJsonApi {
               + " "
               + route.patternString();
       Optional.ofNullable(methods.get(call))
-          .ifPresent(
-              method ->
-                  server
-                      .route()
-                      .addRoute(route)
-                      .blockingTaskExecutor(threads, true)
-                      .build(serve(method)));
+          .ifPresent(method ->
+              server
+                  .route()
+                  .addRoute(route)
+                  .blockingTaskExecutor(threads, true)
+                  .build(serve(method)));
     }
   }
 

@@ -100,13 +100,12 @@ final class LiveEndpoint implements BlockingCalls.Call {
     Account account =
         exchange
             .account()
-            .orElseThrow(
-                () ->
-                    new ApiException(
-                        HttpStatus.UNAUTHORIZED,
-                        "Unauthenticated",
-                        "the admin API requires an account",
-                        Optional.empty()));
+            .orElseThrow(() ->
+                new ApiException(
+                    HttpStatus.UNAUTHORIZED,
+                    "Unauthenticated",
+                    "the admin API requires an account",
+                    Optional.empty()));
     Map<String, UUID> sent = new HashMap<>();
     try (OutputStream out = exchange.stream(EVENTS, OptionalLong.empty())) {
       write(out, "retry: 1000\n\n");
@@ -157,15 +156,14 @@ final class LiveEndpoint implements BlockingCalls.Call {
     String body = response;
     return Event.of(
         "data: "
-            + Json.text(
-                json -> {
-                  json.writeStartObject();
-                  json.writeStringField("call", shared.call());
-                  json.writeNumberField("status", code);
-                  json.writeFieldName("response");
-                  json.writeRawValue(body);
-                  json.writeEndObject();
-                })
+            + Json.text(json -> {
+              json.writeStartObject();
+              json.writeStringField("call", shared.call());
+              json.writeNumberField("status", code);
+              json.writeFieldName("response");
+              json.writeRawValue(body);
+              json.writeEndObject();
+            })
             + "\n\n");
   }
 

@@ -31,11 +31,10 @@ final class LocalCalls {
   LocalCalls(List<ServerServiceDefinition> services) {
     this.targets =
         services.stream()
-            .flatMap(
-                service ->
-                    AdminMethod.of(service)
-                        .filter(call -> call.verb().equals("get"))
-                        .map(call -> new Target(call, method(service, call))))
+            .flatMap(service ->
+                AdminMethod.of(service)
+                    .filter(call -> call.verb().equals("get"))
+                    .map(call -> new Target(call, method(service, call))))
             .toList();
   }
 

@@ -26,14 +26,12 @@ final class MembershipLog {
    * @param nodes every node that ever joined, by name
    */
   void update(Map<String, NodeRecord> nodes) {
-    last.ifPresent(
-        before ->
-            nodes.forEach(
-                (name, node) -> {
-                  if (!name.equals(self)) {
-                    log(Optional.ofNullable(before.get(name)), node);
-                  }
-                }));
+    last.ifPresent(before ->
+        nodes.forEach((name, node) -> {
+          if (!name.equals(self)) {
+            log(Optional.ofNullable(before.get(name)), node);
+          }
+        }));
     last = Optional.of(nodes);
   }
 

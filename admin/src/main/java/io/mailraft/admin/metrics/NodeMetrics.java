@@ -165,13 +165,12 @@ public final class NodeMetrics {
     Map<String, DeliveryCounts> counts = queue.zones();
     return zones.stream()
         .map(zone -> counts.getOrDefault(zone, DeliveryCounts.ZERO))
-        .mapToDouble(
-            deliveryCounts ->
-                (double)
-                    (deliveryCounts.queued()
-                        + deliveryCounts.claimed()
-                        + deliveryCounts.deferred()
-                        + deliveryCounts.held()))
+        .mapToDouble(deliveryCounts ->
+            (double)
+                (deliveryCounts.queued()
+                    + deliveryCounts.claimed()
+                    + deliveryCounts.deferred()
+                    + deliveryCounts.held()))
         .sum();
   }
 

@@ -53,20 +53,18 @@ final class RaftMetrics {
             MAX_AGE);
     Map<String, Timer> commits = new ConcurrentHashMap<>();
     health.onGroup(name -> commits.put(name, register(name, clock)));
-    health.onWatchedGroup(
-        name ->
-            Gauge.builder("mailraft.raft.stall", () -> health.stallAge(name).toMillis() / 1000.0)
-                .description("Time for which work of this node has waited for the group")
-                .baseUnit("seconds")
-                .tag(GROUP, name)
-                .register(registry));
-    health.onCommitted(
-        (group, nanos) -> {
-          Timer commit = commits.get(group);
-          if (commit != null) {
-            commit.record(nanos, TimeUnit.NANOSECONDS);
-          }
-        });
+    health.onWatchedGroup(name ->
+        Gauge.builder("mailraft.raft.stall", () -> health.stallAge(name).toMillis() / 1000.0)
+            .description("Time for which work of this node has waited for the group")
+            .baseUnit("seconds")
+            .tag(GROUP, name)
+            .register(registry));
+    health.onCommitted((group, nanos) -> {
+      Timer commit = commits.get(group);
+      if (commit != null) {
+        commit.record(nanos, TimeUnit.NANOSECONDS);
+      }
+    });
   }
 
   private Timer register(String group, InstantSource clock) {
@@ -102,9 +100,8 @@ final class RaftMetrics {
         group,
         is ->
             is.snapshot()
-                .map(
-                    snapshot ->
-                        Duration.between(snapshot.taken(), clock.instant()).toMillis() / 1e3)
+                .map(snapshot ->
+                    Duration.between(snapshot.taken(), clock.instant()).toMillis() / 1e3)
                 .orElse(Double.NaN));
     return Timer.builder("mailraft.raft.commit")
         .description("Time from handing an entry to Raft until it is committed and applied here")

@@ -42,13 +42,12 @@ public final class ReceiverMetrics {
 
   private List<Counter> counters(String receiver) {
     return OUTCOMES.stream()
-        .map(
-            outcome ->
-                Counter.builder("mailraft.receiver.outcomes")
-                    .description("Results of attempts at the 50 largest receivers")
-                    .tag("receiver", receiver)
-                    .tag("outcome", outcome)
-                    .register(registry))
+        .map(outcome ->
+            Counter.builder("mailraft.receiver.outcomes")
+                .description("Results of attempts at the 50 largest receivers")
+                .tag("receiver", receiver)
+                .tag("outcome", outcome)
+                .register(registry))
         .toList();
   }
 

@@ -115,18 +115,17 @@ public final class AcmeListener {
 
   /** Adds a problem if the address is needed, but not bound. */
   public void check(Findings findings) {
-    failure.ifPresent(
-        error ->
-            findings.add(
-                HealthProblem.ofNode(
-                    Kind.CERTIFICATE,
-                    Severity.WARNING,
-                    "Cannot answer the challenges of ACME, which renew the certificate",
-                    error,
-                    "if a web server needs port 80, set another port in acmeListener.listen, and let"
-                        + " it forward "
-                        + PATH
-                        + "; see docs/operate/certificates.md")));
+    failure.ifPresent(error ->
+        findings.add(
+            HealthProblem.ofNode(
+                Kind.CERTIFICATE,
+                Severity.WARNING,
+                "Cannot answer the challenges of ACME, which renew the certificate",
+                error,
+                "if a web server needs port 80, set another port in acmeListener.listen, and let"
+                    + " it forward "
+                    + PATH
+                    + "; see docs/operate/certificates.md")));
   }
 
   /** Starts to close the listener for good. */

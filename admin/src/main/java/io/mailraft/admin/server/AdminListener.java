@@ -88,14 +88,13 @@ final class AdminListener {
                 .useBlockingTaskExecutor(true)
                 .build(),
             Streamed::new)
-        .decorator(
-            (delegate, context, request) -> {
-              if (!token.matches(request.headers().get(HttpHeaderNames.AUTHORIZATION))) {
-                return HttpResponse.of(UNAUTHENTICATED);
-              }
-              connections.onAuthenticated(context.remoteAddress());
-              return delegate.serve(context, request);
-            })
+        .decorator((delegate, context, request) -> {
+          if (!token.matches(request.headers().get(HttpHeaderNames.AUTHORIZATION))) {
+            return HttpResponse.of(UNAUTHENTICATED);
+          }
+          connections.onAuthenticated(context.remoteAddress());
+          return delegate.serve(context, request);
+        })
         .decorator(AdminListener::onlyHttp2)
         .decorator(new LocalHostGuard())
         .blockingTaskExecutor(HttpServers.blockingExecutor("admin-"), true)

@@ -204,11 +204,9 @@ final class HttpListener {
     Set<String> publicPaths = scrapeNeedsAccount ? health : Set.of(ALIVE, READY, SCRAPE);
     security
         .authenticator()
-        .ifPresent(
-            authenticator ->
-                server.decorator(
-                    exceptConsole(
-                        new HttpAuthenticator(authenticator, config.auth(), publicPaths))));
+        .ifPresent(authenticator ->
+            server.decorator(
+                exceptConsole(new HttpAuthenticator(authenticator, config.auth(), publicPaths))));
     server.decorator(this::checkAllowList);
     server.decorator(new OriginCheck(config.names()));
     server.decorator(HttpListener::addSecurityHeaders);
@@ -229,18 +227,17 @@ final class HttpListener {
   /** Keeps mail and settings out of caches, and keeps a browser from running them as a page. */
   private static HttpResponse addSecurityHeaders(
       HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
-    context.mutateAdditionalResponseHeaders(
-        headers -> {
-          headers.set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
-          if (!ConsoleFiles.contains(context.path()) && !context.path().startsWith("/v1/docs")) {
-            headers.set(HttpHeaderNames.CACHE_CONTROL, "no-store");
-          }
-          if (context.sessionProtocol().isTls()) {
-            headers.set(
-                HttpHeaderNames.STRICT_TRANSPORT_SECURITY,
-                "max-age=" + Duration.ofDays(180).toSeconds());
-          }
-        });
+    context.mutateAdditionalResponseHeaders(headers -> {
+      headers.set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
+      if (!ConsoleFiles.contains(context.path()) && !context.path().startsWith("/v1/docs")) {
+        headers.set(HttpHeaderNames.CACHE_CONTROL, "no-store");
+      }
+      if (context.sessionProtocol().isTls()) {
+        headers.set(
+            HttpHeaderNames.STRICT_TRANSPORT_SECURITY,
+            "max-age=" + Duration.ofDays(180).toSeconds());
+      }
+    });
     return delegate.serve(context, request);
   }
 

@@ -122,18 +122,17 @@ public final class HttpServers implements AutoCloseable {
 
   /** Keeps the web console, the admin API and all logins of operators off a listener. */
   public static void excludeOperators(ServerBuilder server) {
-    server.decorator(
-        (delegate, context, request) -> {
-          String path = context.path();
-          if (ConsoleFiles.contains(path)
-              || path.startsWith("/v1/admin/")
-              || path.startsWith(SessionCalls.PATH)) {
-            return JsonErrorHandler.respond(
-                path, HttpStatus.NOT_FOUND, "this port serves only the APIs for senders");
-          }
-          context.setAttr(HttpListener.SENDERS_ONLY, true);
-          return delegate.serve(context, request);
-        });
+    server.decorator((delegate, context, request) -> {
+      String path = context.path();
+      if (ConsoleFiles.contains(path)
+          || path.startsWith("/v1/admin/")
+          || path.startsWith(SessionCalls.PATH)) {
+        return JsonErrorHandler.respond(
+            path, HttpStatus.NOT_FOUND, "this port serves only the APIs for senders");
+      }
+      context.setAttr(HttpListener.SENDERS_ONLY, true);
+      return delegate.serve(context, request);
+    });
   }
 
   /**
@@ -151,14 +150,13 @@ public final class HttpServers implements AutoCloseable {
   }
 
   void trackClients(ServerBuilder server) {
-    server.childChannelPipelineCustomizer(
-        pipeline -> {
-          Channel channel = pipeline.channel();
-          if (channel.remoteAddress() instanceof InetSocketAddress remote) {
-            clients.put(channel, new ClientConnection(remote.getAddress(), () -> abort(pipeline)));
-            channel.closeFuture().addListener(_ -> clients.remove(channel));
-          }
-        });
+    server.childChannelPipelineCustomizer(pipeline -> {
+      Channel channel = pipeline.channel();
+      if (channel.remoteAddress() instanceof InetSocketAddress remote) {
+        clients.put(channel, new ClientConnection(remote.getAddress(), () -> abort(pipeline)));
+        channel.closeFuture().addListener(_ -> clients.remove(channel));
+      }
+    });
   }
 
   /** Skips the handlers of HTTP/2 and TLS, which would wait until the client reads. */

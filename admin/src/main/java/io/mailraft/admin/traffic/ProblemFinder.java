@@ -162,11 +162,10 @@ final class ProblemFinder {
                 .sorted(
                     Comparator.comparingInt(
                             (Problem problem) -> SEVERITIES.indexOf(problem.getSeverity()))
-                        .thenComparingInt(
-                            problem ->
-                                HARMFUL.contains(problem.getKind())
-                                    ? HARMFUL.indexOf(problem.getKind())
-                                    : HARMFUL.size())
+                        .thenComparingInt(problem ->
+                            HARMFUL.contains(problem.getKind())
+                                ? HARMFUL.indexOf(problem.getKind())
+                                : HARMFUL.size())
                         .thenComparing(Comparator.comparingLong(Problem::getDeliveries).reversed()))
                 .toList())
         .build();
@@ -197,10 +196,9 @@ final class ProblemFinder {
       queue
           .health()
           .shardsOut()
-          .forEach(
-              shard ->
-                  problems.add(
-                      stoppedShard(shard, WARNING).orElseGet(() -> shardOut(shard, unreachable))));
+          .forEach(shard ->
+              problems.add(
+                  stoppedShard(shard, WARNING).orElseGet(() -> shardOut(shard, unreachable))));
     } else if (leaderless.stream().allMatch(group -> stoppedShard(group, CRITICAL).isPresent())) {
       leaderless.forEach(shard -> stoppedShard(shard, CRITICAL).ifPresent(problems::add));
     } else if (queue.health().expectsLeaders()) {
@@ -248,17 +246,16 @@ final class ProblemFinder {
   private Optional<Problem> stoppedShard(String shard, String severity) {
     return queue.health().reports().failedRecords(shard).values().stream()
         .findFirst()
-        .map(
-            record ->
-                problem(
-                        severity,
-                        "shard-out",
-                        "Mail waits because of an internal error",
-                        FailedRecordException.describe(record),
-                        "\"mailraft shard skip-record "
-                            + shard
-                            + "\" shows the error, and what a skip would lose")
-                    .build());
+        .map(record ->
+            problem(
+                    severity,
+                    "shard-out",
+                    "Mail waits because of an internal error",
+                    FailedRecordException.describe(record),
+                    "\"mailraft shard skip-record "
+                        + shard
+                        + "\" shows the error, and what a skip would lose")
+                .build());
   }
 
   private static boolean isOfLeaders(Problem problem) {
@@ -301,23 +298,22 @@ final class ProblemFinder {
     }
     answers
         .sites()
-        .forEach(
-            (node, answer) -> {
-              String reason = answer.getNotReady();
-              if (!reason.isEmpty()
-                  && queue.health().reports().faults(node).isEmpty()
-                  && problems.stream().noneMatch(ProblemFinder::isOfLeaders)) {
-                problems.add(
-                    problem(
-                            WARNING,
-                            "node-not-ready",
-                            "Node " + node + " is not ready",
-                            reason,
-                            "wait; if it lasts, see the log of the node")
-                        .setNode(node)
-                        .build());
-              }
-            });
+        .forEach((node, answer) -> {
+          String reason = answer.getNotReady();
+          if (!reason.isEmpty()
+              && queue.health().reports().faults(node).isEmpty()
+              && problems.stream().noneMatch(ProblemFinder::isOfLeaders)) {
+            problems.add(
+                problem(
+                        WARNING,
+                        "node-not-ready",
+                        "Node " + node + " is not ready",
+                        reason,
+                        "wait; if it lasts, see the log of the node")
+                    .setNode(node)
+                    .build());
+          }
+        });
   }
 
   /** Returns the problem of a sick node. It is critical if the fault stops mail on all nodes. */
@@ -352,13 +348,12 @@ final class ProblemFinder {
     assignment
         .map(NodeAssignment::unservedZones)
         .orElse(Set.of())
-        .forEach(
-            zone ->
-                problems.add(
-                    unserved(zone, suspended.getOrDefault(zone, Set.of()))
-                        .setZone(zone)
-                        .setDeliveries(counts.getOrDefault(zone, DeliveryCounts.ZERO).total())
-                        .build()));
+        .forEach(zone ->
+            problems.add(
+                unserved(zone, suspended.getOrDefault(zone, Set.of()))
+                    .setZone(zone)
+                    .setDeliveries(counts.getOrDefault(zone, DeliveryCounts.ZERO).total())
+                    .build()));
   }
 
   private static Problem.Builder unserved(String zone, Set<String> suspendedSources) {
@@ -388,14 +383,13 @@ final class ProblemFinder {
   private void addSites(List<SiteView> views, Optional<QueueTally> tally, List<Problem> problems) {
     long recentMillis = clock.millis() - RECENT.toMillis();
     views.stream()
-        .map(
-            view ->
-                new RefusingSite(
-                    view,
-                    queue.traffic().lastResults(view.zone(), view.hosts()),
-                    view.hosts().stream()
-                        .mapToLong(host -> count(tally, By.RECEIVER, view.zone(), host))
-                        .sum()))
+        .map(view ->
+            new RefusingSite(
+                view,
+                queue.traffic().lastResults(view.zone(), view.hosts()),
+                view.hosts().stream()
+                    .mapToLong(host -> count(tally, By.RECEIVER, view.zone(), host))
+                    .sum()))
         .filter(site -> site.last().refused() >= REFUSED_MIN)
         .filter(site -> site.last().refused() > site.last().delivered())
         .filter(site -> site.last().lastMillis() >= recentMillis || site.waiting() > 0)
@@ -473,9 +467,8 @@ final class ProblemFinder {
 
   private static boolean isListed(SiteView view, List<Problem> problems) {
     return problems.stream()
-        .anyMatch(
-            problem ->
-                problem.getZone().equals(view.zone()) && problem.getReceiver().equals(view.name()));
+        .anyMatch(problem ->
+            problem.getZone().equals(view.zone()) && problem.getReceiver().equals(view.name()));
   }
 
   private record ZoneHost(String zone, String host) {}
@@ -510,14 +503,13 @@ final class ProblemFinder {
     for (String zone : tally.groups(By.ZONE, "", deferred).keySet()) {
       tally
           .groups(by, zone, deferred)
-          .forEach(
-              (name, group) ->
-                  group
-                      .largestPart()
-                      .filter(part -> part.count() >= REFUSED_MIN)
-                      .filter(part -> part.category() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED)
-                      .filter(part -> !TrafficHistory.isIndividual(part.category()))
-                      .ifPresent(part -> found.add(new Deferrals(zone, name, part))));
+          .forEach((name, group) ->
+              group
+                  .largestPart()
+                  .filter(part -> part.count() >= REFUSED_MIN)
+                  .filter(part -> part.category() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED)
+                  .filter(part -> !TrafficHistory.isIndividual(part.category()))
+                  .ifPresent(part -> found.add(new Deferrals(zone, name, part))));
     }
     return found.stream()
         .sorted(Comparator.comparingLong((Deferrals mail) -> mail.part().count()).reversed());
@@ -583,13 +575,10 @@ final class ProblemFinder {
     record Waiting(String zone, String receiver) {}
     views.stream()
         .filter(view -> view.waiting() > 0 && settings.zones().containsKey(view.zone()))
-        .flatMap(
-            view ->
-                view.hosts().stream()
-                    .limit(1)
-                    .map(
-                        host ->
-                            new Waiting(view.zone(), settings.warmUpReceiver(view.zone(), host))))
+        .flatMap(view ->
+            view.hosts().stream()
+                .limit(1)
+                .map(host -> new Waiting(view.zone(), settings.warmUpReceiver(view.zone(), host))))
         .distinct()
         .flatMap(waiting -> warmUpUsedUp(settings, waiting.zone(), waiting.receiver()).stream())
         .limit(LISTED_MAX)
@@ -744,21 +733,20 @@ final class ProblemFinder {
     queue
         .suspensions()
         .active()
-        .forEach(
-            (target, suspension) -> {
-              if (isListed(target, suspension, problems)) {
-                return;
-              }
-              long waiting =
-                  switch (target.kind()) {
-                    case ZONE -> zones.getOrDefault(target.name(), DeliveryCounts.ZERO).total();
-                    case DOMAIN -> queue.browser().domain(target.name()).total();
-                    case RECEIVER -> count(tally, By.RECEIVER, "", target.name());
-                    case SOURCE -> count(tally, By.SOURCE, "", target.name());
-                    case ACCOUNT -> count(tally, By.ACCOUNT, "", target.name());
-                  };
-              problems.add(suspension(target, suspension, waiting));
-            });
+        .forEach((target, suspension) -> {
+          if (isListed(target, suspension, problems)) {
+            return;
+          }
+          long waiting =
+              switch (target.kind()) {
+                case ZONE -> zones.getOrDefault(target.name(), DeliveryCounts.ZERO).total();
+                case DOMAIN -> queue.browser().domain(target.name()).total();
+                case RECEIVER -> count(tally, By.RECEIVER, "", target.name());
+                case SOURCE -> count(tally, By.SOURCE, "", target.name());
+                case ACCOUNT -> count(tally, By.ACCOUNT, "", target.name());
+              };
+          problems.add(suspension(target, suspension, waiting));
+        });
   }
 
   /** Returns whether the problem of a harmful sender stands for its automatic suspension. */
@@ -767,10 +755,9 @@ final class ProblemFinder {
     return target.kind() == SuspensionTarget.Kind.ACCOUNT
         && suspension.author().equals(Suspensions.AUTOMATIC_AUTHOR)
         && problems.stream()
-            .anyMatch(
-                problem ->
-                    problem.getAccount().equals(target.name())
-                        && problem.getAction().equals("suspend"));
+            .anyMatch(problem ->
+                problem.getAccount().equals(target.name())
+                    && problem.getAction().equals("suspend"));
   }
 
   private static Problem suspension(SuspensionTarget target, Suspension suspension, long waiting) {

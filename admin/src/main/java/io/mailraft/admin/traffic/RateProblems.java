@@ -90,37 +90,35 @@ final class RateProblems {
     List<Problem> problems = new ArrayList<>();
     BOUNCES
         .excess(day)
-        .map(
-            percent ->
-                problem(
-                    "bounce-rate",
-                    String.format(
-                        Locale.ROOT, "%.0f %% of the mail bounced in the last 24 hours", percent),
-                    String.format(
-                            Locale.ROOT,
-                            "%,d of %,d deliveries",
-                            sum.getBounced(),
-                            BOUNCES.all().applyAsLong(sum))
-                        + sum.getBouncesMap().entrySet().stream()
-                            .max(Map.Entry.comparingByValue())
-                            .map(top -> "; most frequent cause: " + top.getKey().replace('_', ' '))
-                            .orElse("")))
+        .map(percent ->
+            problem(
+                "bounce-rate",
+                String.format(
+                    Locale.ROOT, "%.0f %% of the mail bounced in the last 24 hours", percent),
+                String.format(
+                        Locale.ROOT,
+                        "%,d of %,d deliveries",
+                        sum.getBounced(),
+                        BOUNCES.all().applyAsLong(sum))
+                    + sum.getBouncesMap().entrySet().stream()
+                        .max(Map.Entry.comparingByValue())
+                        .map(top -> "; most frequent cause: " + top.getKey().replace('_', ' '))
+                        .orElse("")))
         .ifPresent(problems::add);
     COMPLAINTS
         .excess(day)
-        .map(
-            percent ->
-                problem(
-                    "complaint-rate",
-                    String.format(
-                        Locale.ROOT,
-                        "%.1f %% of the mail was reported as spam in the last 24 hours",
-                        percent),
-                    String.format(
-                        Locale.ROOT,
-                        "%,d complaints for %,d delivered messages; large receivers accept less than 0.3 %%",
-                        sum.getComplained(),
-                        sum.getDelivered())))
+        .map(percent ->
+            problem(
+                "complaint-rate",
+                String.format(
+                    Locale.ROOT,
+                    "%.1f %% of the mail was reported as spam in the last 24 hours",
+                    percent),
+                String.format(
+                    Locale.ROOT,
+                    "%,d complaints for %,d delivered messages; large receivers accept less than 0.3 %%",
+                    sum.getComplained(),
+                    sum.getDelivered())))
         .ifPresent(problems::add);
     return problems;
   }

@@ -50,20 +50,19 @@ final class SiteList {
     Map<ZoneName, SiteView> byHost = new HashMap<>();
     answers
         .sites()
-        .forEach(
-            (node, answer) -> {
-              if (queue.health().reports().reachesNoReceivers(node)) {
-                // Its pauses say nothing about the sites.
-                return;
-              }
-              for (SiteState state : answer.getSitesList()) {
-                SiteView view = view(views, state.getZone(), state.getSite());
-                view.add(state);
-                state
-                    .getHostsList()
-                    .forEach(host -> byHost.put(new ZoneName(state.getZone(), host), view));
-              }
-            });
+        .forEach((node, answer) -> {
+          if (queue.health().reports().reachesNoReceivers(node)) {
+            // Its pauses say nothing about the sites.
+            return;
+          }
+          for (SiteState state : answer.getSitesList()) {
+            SiteView view = view(views, state.getZone(), state.getSite());
+            view.add(state);
+            state
+                .getHostsList()
+                .forEach(host -> byHost.put(new ZoneName(state.getZone(), host), view));
+          }
+        });
     long now = clock.millis();
     for (HostResults results : queue.traffic().hosts(now - recent.toMillis(), now)) {
       if (zone.isEmpty() || zone.equals(results.zone())) {
@@ -128,12 +127,11 @@ final class SiteList {
             .addAllSources(view.sources());
     view.refusals().entrySet().stream()
         .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-        .forEach(
-            refusal ->
-                site.addCategories(
-                    CategoryCount.newBuilder()
-                        .setCategory(ReplyCategories.name(refusal.getKey()))
-                        .setCount(refusal.getValue())));
+        .forEach(refusal ->
+            site.addCategories(
+                CategoryCount.newBuilder()
+                    .setCategory(ReplyCategories.name(refusal.getKey()))
+                    .setCount(refusal.getValue())));
     Optional<Suspension> suspension = suspension(view);
     if (suspension.isPresent()) {
       return site.setState("suspended")
@@ -161,16 +159,14 @@ final class SiteList {
         .cluster()
         .targets()
         .find(SuspensionTarget.Kind.ZONE, view.zone())
-        .or(
-            () ->
-                queue
-                    .cluster()
-                    .targets()
-                    .site(view.hosts())
-                    .flatMap(
-                        site ->
-                            queue
-                                .suspensions()
-                                .find(new SuspensionTarget(SuspensionTarget.Kind.RECEIVER, site))));
+        .or(() ->
+            queue
+                .cluster()
+                .targets()
+                .site(view.hosts())
+                .flatMap(site ->
+                    queue
+                        .suspensions()
+                        .find(new SuspensionTarget(SuspensionTarget.Kind.RECEIVER, site))));
   }
 }

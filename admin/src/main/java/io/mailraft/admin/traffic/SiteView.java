@@ -83,9 +83,8 @@ final class SiteView {
   /** Returns the refusals of the last hour, by category. */
   Map<ReplyCategory, Long> refusals() {
     Map<ReplyCategory, Long> sum = new EnumMap<>(ReplyCategory.class);
-    results.forEach(
-        some ->
-            some.categories().forEach((category, count) -> sum.merge(category, count, Long::sum)));
+    results.forEach(some ->
+        some.categories().forEach((category, count) -> sum.merge(category, count, Long::sum)));
     return sum;
   }
 

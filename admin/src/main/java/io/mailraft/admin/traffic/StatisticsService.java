@@ -161,18 +161,17 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
     List<String> lines = new ArrayList<>();
     answers
         .byNode()
-        .forEach(
-            (node, answer) -> {
-              LogAnswer found = answer.getLog();
-              lines.addAll(found.getLinesList());
-              if (found.getDamaged()) {
-                response.addMissingNodes(node);
-              }
-              response.setTruncated(response.getTruncated() || found.getTruncated());
-              if (!found.getNext().isEmpty()) {
-                response.putNext(node, found.getNext());
-              }
-            });
+        .forEach((node, answer) -> {
+          LogAnswer found = answer.getLog();
+          lines.addAll(found.getLinesList());
+          if (found.getDamaged()) {
+            response.addMissingNodes(node);
+          }
+          response.setTruncated(response.getTruncated() || found.getTruncated());
+          if (!found.getNext().isEmpty()) {
+            response.putNext(node, found.getNext());
+          }
+        });
     return response.addAllLines(LogLines.sorted(lines)).build();
   }
 }

@@ -150,10 +150,9 @@ public final class TestMessages {
     return SmtpPath.parse(text, 0)
         .filter(path -> path.hasDomain() && path.end() == text.length())
         .filter(path -> EmailAddresses.domainOf(path.address()).isPresent())
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    field + ": '" + text + "' is not an address such as ada@example.net"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                field + ": '" + text + "' is not an address such as ada@example.net"));
   }
 
   private byte[] content(String from, String to, SendTestMessageRequest request) {

@@ -80,16 +80,15 @@ final class TraceReader {
     call.setOnCancelHandler(wake::release);
     Thread.ofVirtual()
         .name("trace")
-        .start(
-            () -> {
-              try {
-                follow(site, Math.max(1, request.getConversations()), call, wake);
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              } finally {
-                traces.release();
-              }
-            });
+        .start(() -> {
+          try {
+            follow(site, Math.max(1, request.getConversations()), call, wake);
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          } finally {
+            traces.release();
+          }
+        });
   }
 
   private void follow(

@@ -64,14 +64,13 @@ class DomainCheckTest {
   private static String problems(List<Finding> findings) {
     return findings.stream()
         .filter(finding -> finding.status() != Finding.Status.PASS)
-        .map(
-            finding ->
-                finding.status()
-                    + " "
-                    + finding.topic()
-                    + ": "
-                    + finding.text()
-                    + finding.remedy().map(remedy -> " => " + remedy).orElse(""))
+        .map(finding ->
+            finding.status()
+                + " "
+                + finding.topic()
+                + ": "
+                + finding.text()
+                + finding.remedy().map(remedy -> " => " + remedy).orElse(""))
         .collect(Collectors.joining("\n"));
   }
 

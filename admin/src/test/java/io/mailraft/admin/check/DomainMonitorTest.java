@@ -92,13 +92,12 @@ class DomainMonitorTest {
         monitor.round();
         assertThat(read(stream))
             .singleElement()
-            .satisfies(
-                item -> {
-                  AddClusterEvent event = item.event().what().getCluster();
-                  assertThat(event.getKind()).isEqualTo(ClusterEventKind.DOMAIN_CHECK_FAILED);
-                  assertThat(event.getDomain()).isEqualTo("example.com");
-                  assertThat(event.getText()).contains("SPF: example.com has no SPF record");
-                });
+            .satisfies(item -> {
+              AddClusterEvent event = item.event().what().getCluster();
+              assertThat(event.getKind()).isEqualTo(ClusterEventKind.DOMAIN_CHECK_FAILED);
+              assertThat(event.getDomain()).isEqualTo("example.com");
+              assertThat(event.getText()).contains("SPF: example.com has no SPF record");
+            });
         assertThat(metrics.get(GAUGE).gauge().value()).isEqualTo(1);
         now.set(Instant.now().plus(Duration.ofHours(25)));
         monitor.round();
@@ -106,10 +105,9 @@ class DomainMonitorTest {
 
         monitor.onChecked("example.com", check.check("example.com", Optional.empty()));
         assertThat(monitor.failed(10)).containsExactly("example.com");
-        dns.set(
-            (name, _) -> {
-              throw new DnsFailureException("no answer for " + name);
-            });
+        dns.set((name, _) -> {
+          throw new DnsFailureException("no answer for " + name);
+        });
         assertThat(DomainCheck.failed(check.check("example.com", Optional.empty()))).isFalse();
         monitor.round();
         assertThat(monitor.failed(10)).as("without name servers").containsExactly("example.com");

@@ -59,13 +59,8 @@ class SenderSourcesTest {
             List.of(),
             DomainOwners.NONE)
         .of(domain).stream()
-            .map(
-                source ->
-                    source.zone()
-                        + " "
-                        + source.publicAddress().getHostAddress()
-                        + " "
-                        + source.helo())
+            .map(source ->
+                source.zone() + " " + source.publicAddress().getHostAddress() + " " + source.helo())
             .toList();
   }
 

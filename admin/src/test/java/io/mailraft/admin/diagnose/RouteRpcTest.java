@@ -75,12 +75,8 @@ class RouteRpcTest {
   void a_trusted_account_can_choose_the_zone_on_any_listener() {
     for (String user : new String[] {"", "other", "trusted"}) {
       RouteResponse answer =
-          ask(
-              request ->
-                  request
-                      .setListener("outside")
-                      .setAccount(user)
-                      .addHeaders("X-Sending-Zone: offers"));
+          ask(request ->
+              request.setListener("outside").setAccount(user).addHeaders("X-Sending-Zone: offers"));
       boolean trusted = user.equals("trusted");
       assertThat(answer.getTrusted()).as(user).isEqualTo(trusted);
       assertThat(answer.getRoutes(0).getZone()).as(user).isEqualTo(trusted ? "offers" : "default");
@@ -126,12 +122,11 @@ class RouteRpcTest {
     assertThat(first(r -> r.addHeaders("X-Sending-Zone: gmail")).getRule())
         .isEqualTo("X-Sending-Zone");
     RouteResponse outside =
-        ask(
-            request ->
-                request
-                    .setListener("outside")
-                    .addHeaders("X-Sending-Zone: gmail")
-                    .setOrigin("192.0.2.200"));
+        ask(request ->
+            request
+                .setListener("outside")
+                .addHeaders("X-Sending-Zone: gmail")
+                .setOrigin("192.0.2.200"));
     assertThat(outside.getListener()).isEqualTo("outside");
     assertThat(outside.getTrusted()).isFalse();
     assertThat(outside.getRoutes(0).getZone()).isEqualTo("near");

@@ -22,13 +22,12 @@ class CheckRpcTest {
     Semaphore answers = new Semaphore(0);
     CheckRpc rpc =
         new CheckRpc(
-            BlockedCheck.by(
-                    () -> {
-                      if (Thread.currentThread().isVirtual()) {
-                        running.countDown();
-                        answers.acquireUninterruptibly();
-                      }
-                    })
+            BlockedCheck.by(() -> {
+              if (Thread.currentThread().isVirtual()) {
+                running.countDown();
+                answers.acquireUninterruptibly();
+              }
+            })
                 ::check);
     CheckDomainRequest request = CheckDomainRequest.newBuilder().setDomain("example.com").build();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -54,13 +54,12 @@ class ClusterLogLinesTest {
 
   private List<String> logged() {
     return lines.list.stream()
-        .map(
-            line ->
-                line.getLevel()
-                    + " "
-                    + line.getFormattedMessage()
-                    + " "
-                    + line.getKeyValuePairs().getFirst().value)
+        .map(line ->
+            line.getLevel()
+                + " "
+                + line.getFormattedMessage()
+                + " "
+                + line.getKeyValuePairs().getFirst().value)
         .toList();
   }
 

@@ -173,21 +173,17 @@ class HttpServersTest {
       }
     }
     try (HttpServers servers =
-            open(
-                routes ->
-                    routes
-                        .childChannelPipelineCustomizer(
-                            pipeline -> pipeline.addFirst(new TurnMeter()))
-                        .service(
-                            "/upload",
-                            (_, request) ->
-                                com.linecorp.armeria.common.HttpResponse.of(
-                                    request
-                                        .aggregate()
-                                        .thenApply(
-                                            _ ->
-                                                com.linecorp.armeria.common.HttpResponse.of(
-                                                    200)))));
+            open(routes ->
+                routes
+                    .childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new TurnMeter()))
+                    .service(
+                        "/upload",
+                        (_, request) ->
+                            com.linecorp.armeria.common.HttpResponse.of(
+                                request
+                                    .aggregate()
+                                    .thenApply(
+                                        _ -> com.linecorp.armeria.common.HttpResponse.of(200)))));
         Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       socket.setSoTimeout((int) TIMEOUT.toMillis());
       String head = "POST /upload HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000\r\n\r\n";
@@ -219,23 +215,21 @@ class HttpServersTest {
       }
     }
     try (HttpServers servers =
-            open(
-                routes ->
-                    routes
-                        .childChannelPipelineCustomizer(
-                            pipeline -> pipeline.addFirst(new ReadMeter()))
-                        .service(
-                            "/work",
-                            (context, _) -> {
-                              mostInTurn.accumulateAndGet(inTurn.incrementAndGet(), Math::max);
-                              context.eventLoop().execute(() -> inTurn.set(0));
-                              long start = System.nanoTime();
-                              while (System.nanoTime() - start < 500_000) {
-                                Thread.onSpinWait();
-                              }
-                              served.incrementAndGet();
-                              return com.linecorp.armeria.common.HttpResponse.of(204);
-                            }));
+            open(routes ->
+                routes
+                    .childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new ReadMeter()))
+                    .service(
+                        "/work",
+                        (context, _) -> {
+                          mostInTurn.accumulateAndGet(inTurn.incrementAndGet(), Math::max);
+                          context.eventLoop().execute(() -> inTurn.set(0));
+                          long start = System.nanoTime();
+                          while (System.nanoTime() - start < 500_000) {
+                            Thread.onSpinWait();
+                          }
+                          served.incrementAndGet();
+                          return com.linecorp.armeria.common.HttpResponse.of(204);
+                        }));
         Socket socket = http2(servers.httpPort())) {
       // GET, http, and literals for :path and :authority.
       byte[] head = "\202\206\004\005/work\001\011localhost".getBytes(StandardCharsets.ISO_8859_1);
@@ -284,10 +278,9 @@ class HttpServersTest {
       }
     }
     try (HttpServers servers =
-            open(
-                routes ->
-                    routes.childChannelPipelineCustomizer(
-                        pipeline -> pipeline.addFirst(new TurnMeter())));
+            open(routes ->
+                routes.childChannelPipelineCustomizer(
+                    pipeline -> pipeline.addFirst(new TurnMeter())));
         Socket socket = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort())) {
       try {
         // Empty lines before a request are ignored.
@@ -304,11 +297,10 @@ class HttpServersTest {
   private static void holdEventLoops(CompletableFuture<Void> until) throws Exception {
     CountDownLatch held = new CountDownLatch(HttpServers.eventLoops().size());
     for (Executor loop : HttpServers.eventLoops()) {
-      loop.execute(
-          () -> {
-            held.countDown();
-            until.join();
-          });
+      loop.execute(() -> {
+        held.countDown();
+        until.join();
+      });
     }
     assertThat(held.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
@@ -321,19 +313,18 @@ class HttpServersTest {
     CompletableFuture<Void> sent = new CompletableFuture<>();
     List<Socket> sockets = new ArrayList<>();
     try (HttpServers servers =
-        open(
-            routes ->
-                routes.service(
-                    "/work",
-                    (context, _) -> {
-                      mostInTurn.accumulateAndGet(inTurn.get().incrementAndGet(), Math::max);
-                      context.eventLoop().execute(() -> inTurn.get().set(0));
-                      long start = System.nanoTime();
-                      while (System.nanoTime() - start < 2_000_000) {
-                        Thread.onSpinWait();
-                      }
-                      return com.linecorp.armeria.common.HttpResponse.of(204);
-                    }))) {
+        open(routes ->
+            routes.service(
+                "/work",
+                (context, _) -> {
+                  mostInTurn.accumulateAndGet(inTurn.get().incrementAndGet(), Math::max);
+                  context.eventLoop().execute(() -> inTurn.get().set(0));
+                  long start = System.nanoTime();
+                  while (System.nanoTime() - start < 2_000_000) {
+                    Thread.onSpinWait();
+                  }
+                  return com.linecorp.armeria.common.HttpResponse.of(204);
+                }))) {
       try {
         for (int i = 0; i < connections; i++) {
           sockets.add(new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()));
@@ -366,10 +357,9 @@ class HttpServersTest {
     CompletableFuture<Void> counted = new CompletableFuture<>();
     List<Socket> sockets = new ArrayList<>();
     try (HttpServers servers =
-        open(
-            routes ->
-                routes.childChannelPipelineCustomizer(
-                    pipeline -> listener.complete(pipeline.channel().parent())))) {
+        open(routes ->
+            routes.childChannelPipelineCustomizer(
+                pipeline -> listener.complete(pipeline.channel().parent())))) {
       try {
         assertThat(status(servers, "/healthz")).isEqualTo(200);
         holdEventLoops(counted);
@@ -442,12 +432,11 @@ class HttpServersTest {
             open(
                 tls(directory, tasks),
                 routes ->
-                    routes.childChannelPipelineCustomizer(
-                        pipeline ->
-                            pipeline.addAfter(
-                                pipeline.context(SniHandler.class).name(),
-                                null,
-                                new SlowHandshake())))) {
+                    routes.childChannelPipelineCustomizer(pipeline ->
+                        pipeline.addAfter(
+                            pipeline.context(SniHandler.class).name(),
+                            null,
+                            new SlowHandshake())))) {
       try {
         for (int i = 0; i < connections; i++) {
           sockets.add(new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()));
@@ -583,14 +572,13 @@ class HttpServersTest {
     int count = 10_000;
     BlockingQueue<com.linecorp.armeria.common.HttpRequest> requests = new LinkedBlockingQueue<>();
     try (HttpServers servers =
-            open(
-                routes ->
-                    routes.service(
-                        "/a",
-                        (_, request) -> {
-                          requests.add(request);
-                          return com.linecorp.armeria.common.HttpResponse.streaming();
-                        }));
+            open(routes ->
+                routes.service(
+                    "/a",
+                    (_, request) -> {
+                      requests.add(request);
+                      return com.linecorp.armeria.common.HttpResponse.streaming();
+                    }));
         Socket http1 = new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort());
         Socket http2 = http2(servers.httpPort())) {
       String head = "POST /a HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n";
@@ -638,13 +626,12 @@ class HttpServersTest {
   @Test
   void i13_long_lists_in_the_head_of_a_request_are_not_parsed() throws Exception {
     try (HttpServers servers =
-        open(
-            routes ->
-                routes.service(
-                    "/a",
-                    (_, request) ->
-                        com.linecorp.armeria.common.HttpResponse.of(
-                            "types: " + request.headers().accept().size())))) {
+        open(routes ->
+            routes.service(
+                "/a",
+                (_, request) ->
+                    com.linecorp.armeria.common.HttpResponse.of(
+                        "types: " + request.headers().accept().size())))) {
       for (String protocol : List.of("h1c", "h2c")) {
         var client =
             WebClient.of(protocol + "://" + LOOPBACK + ":" + servers.httpPort()).blocking();

@@ -172,13 +172,12 @@ public final class AdminClient implements AutoCloseable {
   /** Starts a call with a stream of responses, and waits for the first one or for the end. */
   private <Q, R> Iterator<R> startStream(
       MethodDescriptor<Q, R> method, CallOptions options, Q request) {
-    return start(
-        () -> {
-          Iterator<R> responses =
-              ClientCalls.blockingServerStreamingCall(channel, method, options, request);
-          var _ = responses.hasNext();
-          return responses;
-        });
+    return start(() -> {
+      Iterator<R> responses =
+          ClientCalls.blockingServerStreamingCall(channel, method, options, request);
+      var _ = responses.hasNext();
+      return responses;
+    });
   }
 
   /** Makes a call, and repeats it after {@link #SLOW_START}. */

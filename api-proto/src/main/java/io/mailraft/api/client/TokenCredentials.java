@@ -50,12 +50,11 @@ final class TokenCredentials extends CallCredentials {
   static TokenCredentials of(Optional<Path> file, String host, int port) {
     return new TokenCredentials(
         file.map(List::of)
-            .orElseGet(
-                () ->
-                    Stream.concat(
-                            AdminTokenFiles.inUserDirectory(host, port).stream(),
-                            Stream.of(AdminTokenFiles.inDataDirectory(DEFAULT_DATA_DIRECTORY)))
-                        .toList()),
+            .orElseGet(() ->
+                Stream.concat(
+                        AdminTokenFiles.inUserDirectory(host, port).stream(),
+                        Stream.of(AdminTokenFiles.inDataDirectory(DEFAULT_DATA_DIRECTORY)))
+                    .toList()),
         true);
   }
 
@@ -71,27 +70,25 @@ final class TokenCredentials extends CallCredentials {
 
   @Override
   public void applyRequestMetadata(RequestInfo request, Executor executor, MetadataApplier to) {
-    executor.execute(
-        () -> {
-          Metadata headers = new Metadata();
-          headers.put(AdminClient.USER, CurrentUser.name().getBytes(StandardCharsets.UTF_8));
-          Optional<Path> file = found().filter(Files::isReadable);
-          if (file.isPresent()) {
-            try {
-              fault =
-                  checksOwner ? fault(file.get(), request.getTransportAttrs()) : Optional.empty();
-              headers.put(AUTHORIZATION, "Bearer " + Files.readString(file.get()).strip());
-            } catch (IOException e) {
-              fault = Optional.of("cannot be verified: " + e);
-            }
-          }
-          if (fault.isPresent()) {
-            to.fail(Status.UNAUTHENTICATED);
-          } else {
-            // Without a token, the node rejects the call, and hint() says why.
-            to.apply(headers);
-          }
-        });
+    executor.execute(() -> {
+      Metadata headers = new Metadata();
+      headers.put(AdminClient.USER, CurrentUser.name().getBytes(StandardCharsets.UTF_8));
+      Optional<Path> file = found().filter(Files::isReadable);
+      if (file.isPresent()) {
+        try {
+          fault = checksOwner ? fault(file.get(), request.getTransportAttrs()) : Optional.empty();
+          headers.put(AUTHORIZATION, "Bearer " + Files.readString(file.get()).strip());
+        } catch (IOException e) {
+          fault = Optional.of("cannot be verified: " + e);
+        }
+      }
+      if (fault.isPresent()) {
+        to.fail(Status.UNAUTHENTICATED);
+      } else {
+        // Without a token, the node rejects the call, and hint() says why.
+        to.apply(headers);
+      }
+    });
   }
 
   /** Returns why the process at the other end of a connection must not get the token. */

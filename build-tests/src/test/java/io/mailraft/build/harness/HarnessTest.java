@@ -61,9 +61,8 @@ class HarnessTest {
     try (Stream<Path> modules = Files.list(Path.of(System.getProperty("mailraft.root", "..")))) {
       assertThat(modules.filter(module -> Files.isDirectory(module.resolve("src/test/java"))))
           .isNotEmpty()
-          .allSatisfy(
-              module ->
-                  assertThat(module.resolve("pom.xml")).content().contains("mailraft-harness"));
+          .allSatisfy(module ->
+              assertThat(module.resolve("pom.xml")).content().contains("mailraft-harness"));
     }
   }
 

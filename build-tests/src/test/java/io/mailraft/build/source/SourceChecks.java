@@ -227,9 +227,8 @@ final class SourceChecks {
     return main.stream().collect(Collectors.groupingBy(SourceFile::folder)).values().stream()
         .filter(
             folder -> folder.stream().noneMatch(file -> file.name().equals("package-info.java")))
-        .map(
-            folder ->
-                new Finding(folder.getFirst().path(), 1, "the package has no package-info.java"))
+        .map(folder ->
+            new Finding(folder.getFirst().path(), 1, "the package has no package-info.java"))
         .sorted((a, b) -> a.path().compareTo(b.path()))
         .toList();
   }

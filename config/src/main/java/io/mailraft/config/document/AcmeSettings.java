@@ -55,12 +55,11 @@ public record AcmeSettings(List<String> names, Optional<String> email, URI direc
   private static String name(String text) {
     return DomainName.of(text)
         .filter(name -> name.indexOf('.') > 0 && name.indexOf('_') < 0)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text)
-                        + " is not a host name, like mail.example.com"
-                        + (text.startsWith("*.") ? "; a wildcard needs certificate files" : "")));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text)
+                    + " is not a host name, like mail.example.com"
+                    + (text.startsWith("*.") ? "; a wildcard needs certificate files" : "")));
   }
 
   /**

@@ -103,11 +103,9 @@ public final class ClusterDocumentReader {
             text ->
                 DomainName.of(text)
                     .filter(domain -> domain.indexOf('.') > 0)
-                    .orElseThrow(
-                        () ->
-                            new IllegalArgumentException(
-                                ConfigProblems.quoted(text)
-                                    + " is not a domain, like example.com")));
+                    .orElseThrow(() ->
+                        new IllegalArgumentException(
+                            ConfigProblems.quoted(text) + " is not a domain, like example.com")));
     section.end();
     return provider;
   }

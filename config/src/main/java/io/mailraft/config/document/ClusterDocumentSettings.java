@@ -140,9 +140,8 @@ public record ClusterDocumentSettings(
           .login()
           .flatMap(ZoneSecurity.Login::oauth2)
           .flatMap(ZoneSecurity.OAuth2::refreshTokenSecret)
-          .ifPresent(
-              token ->
-                  names.put("zones." + zone.name() + ".auth.oauth2.refreshTokenSecret", token));
+          .ifPresent(token ->
+              names.put("zones." + zone.name() + ".auth.oauth2.refreshTokenSecret", token));
       zone.security()
           .clientCertificateSecret()
           .ifPresent(name -> names.put("zones." + zone.name() + ".clientCertificateSecret", name));
@@ -157,14 +156,13 @@ public record ClusterDocumentSettings(
     }
     webhooks
         .endpoints()
-        .forEach(
-            (name, endpoint) -> {
-              endpoint.secretHeaders().addNames("webhooks.endpoints." + name, names);
-              for (int i = 0; i < endpoint.secrets().size(); i++) {
-                names.put(
-                    "webhooks.endpoints." + name + ".secret[" + i + "]", endpoint.secrets().get(i));
-              }
-            });
+        .forEach((name, endpoint) -> {
+          endpoint.secretHeaders().addNames("webhooks.endpoints." + name, names);
+          for (int i = 0; i < endpoint.secrets().size(); i++) {
+            names.put(
+                "webhooks.endpoints." + name + ".secret[" + i + "]", endpoint.secrets().get(i));
+          }
+        });
     for (ContentCheck check : hooks.checks()) {
       if (check.scanner() instanceof ContentCheck.Rspamd rspamd) {
         rspamd.secretHeaders().addNames("hooks.checks." + check.name(), names);

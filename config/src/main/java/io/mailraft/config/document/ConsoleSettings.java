@@ -55,12 +55,11 @@ public record ConsoleSettings(boolean passwords, Optional<OpenIdConnect> oidc) {
     /** Returns the rights of a user in some groups, with those that they include. */
     public Set<AccessRight> rights(Collection<String> groups) {
       Set<AccessRight> rights = EnumSet.noneOf(AccessRight.class);
-      roles.forEach(
-          (role, named) -> {
-            if (named.stream().anyMatch(groups::contains)) {
-              rights.addAll(role.withIncluded());
-            }
-          });
+      roles.forEach((role, named) -> {
+        if (named.stream().anyMatch(groups::contains)) {
+          rights.addAll(role.withIncluded());
+        }
+      });
       return rights;
     }
   }

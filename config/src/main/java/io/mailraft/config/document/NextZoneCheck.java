@@ -33,27 +33,24 @@ final class NextZoneCheck {
     String key = section.equals("receivers") ? section : "zones";
     receivers
         .entries()
-        .forEach(
-            (pattern, receiver) ->
-                receiver
-                    .settings()
-                    .given(ReceiverKey.AUTOMATION)
-                    .ifPresent(
-                        automation -> {
-                          for (AutomationRule rule : automation.rules()) {
-                            String name = section + "." + pattern + ".automation";
-                            checkZone(key, name, rule.zone(), settings, root);
-                            if (rule.when() == Outage.UNSERVED
-                                && !pattern.equals(Throttle.DEFAULT)) {
-                              root.refuse(
-                                  key,
-                                  name
-                                      + ": unserved concerns a whole zone; move the rule to "
-                                      + section
-                                      + ".default");
-                            }
-                          }
-                        }));
+        .forEach((pattern, receiver) ->
+            receiver
+                .settings()
+                .given(ReceiverKey.AUTOMATION)
+                .ifPresent(automation -> {
+                  for (AutomationRule rule : automation.rules()) {
+                    String name = section + "." + pattern + ".automation";
+                    checkZone(key, name, rule.zone(), settings, root);
+                    if (rule.when() == Outage.UNSERVED && !pattern.equals(Throttle.DEFAULT)) {
+                      root.refuse(
+                          key,
+                          name
+                              + ": unserved concerns a whole zone; move the rule to "
+                              + section
+                              + ".default");
+                    }
+                  }
+                }));
   }
 
   private static void checkZone(

@@ -81,10 +81,9 @@ public record ReportSettings(
   private static String domain(String text) {
     return DomainName.of(text)
         .filter(name -> name.indexOf('.') > 0)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text) + " is not a domain, like bounces.example.com"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text) + " is not a domain, like bounces.example.com"));
   }
 
   private static String zone(String text, Set<String> zones) {

@@ -42,10 +42,9 @@ public record TrustedReporters(Set<String> domains, List<Cidr> networks) {
     return DomainName.of(text)
         .filter(name -> name.indexOf('.') > 0)
         .map(name -> new TrustedReporters(Set.of(name), List.of()))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text)
-                        + " is neither a domain nor a network, like fbl.example.net or 192.0.2.0/24"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text)
+                    + " is neither a domain nor a network, like fbl.example.net or 192.0.2.0/24"));
   }
 }

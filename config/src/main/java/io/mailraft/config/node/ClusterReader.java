@@ -194,11 +194,9 @@ public final class ClusterReader {
 
   private static InetAddress address(String text) {
     return HostNames.literal(text)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text)
-                        + " is not an address, like 192.0.2.1 or 2001:db8::1"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text) + " is not an address, like 192.0.2.1 or 2001:db8::1"));
   }
 
   static Path path(String text) {

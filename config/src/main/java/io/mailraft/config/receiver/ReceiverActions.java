@@ -158,14 +158,13 @@ public final class ReceiverActions {
             .map(one -> ":@" + URLEncoder.encode(one, StandardCharsets.UTF_8))
             .orElse("");
     return (suspended ? Optional.of(SUSPENDED_RATE) : action.rate())
-        .map(
-            rate ->
-                new Throttle(
-                    SLOWED + action.zone() + ":" + action.site() + sender + domain,
-                    Optional.of(rate),
-                    Throttle.defaultBurst(rate),
-                    OptionalInt.empty(),
-                    Throttle.Scope.CLUSTER));
+        .map(rate ->
+            new Throttle(
+                SLOWED + action.zone() + ":" + action.site() + sender + domain,
+                Optional.of(rate),
+                Throttle.defaultBurst(rate),
+                OptionalInt.empty(),
+                Throttle.Scope.CLUSTER));
   }
 
   /** Returns the same actions, with another name of one source. */

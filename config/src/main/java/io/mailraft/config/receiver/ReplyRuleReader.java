@@ -54,13 +54,12 @@ public final class ReplyRuleReader {
     } else if (category == ReplyCategory.SIGNING_FAILED) {
       section.refuse("category", "signing_failed is reserved for this cluster's DKIM keys");
     }
-    return match.map(
-        text ->
-            new ReplyRule(
-                host,
-                text,
-                ReplyRule.compile(text),
-                section.has("category") ? Optional.of(category) : Optional.empty(),
-                section.has("action") ? Optional.of(action) : Optional.empty()));
+    return match.map(text ->
+        new ReplyRule(
+            host,
+            text,
+            ReplyRule.compile(text),
+            section.has("category") ? Optional.of(category) : Optional.empty(),
+            section.has("action") ? Optional.of(action) : Optional.empty()));
   }
 }

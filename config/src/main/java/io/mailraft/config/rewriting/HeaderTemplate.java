@@ -73,15 +73,14 @@ public record HeaderTemplate(String text) {
     return Arrays.stream(Placeholder.values())
         .filter(known -> known.id.equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown placeholder {%s}; expected %s"
-                        .formatted(
-                            name,
-                            Arrays.stream(Placeholder.values())
-                                .map(known -> "{" + known.id + "}")
-                                .collect(Collectors.joining(", ")))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown placeholder {%s}; expected %s"
+                    .formatted(
+                        name,
+                        Arrays.stream(Placeholder.values())
+                            .map(known -> "{" + known.id + "}")
+                            .collect(Collectors.joining(", ")))));
   }
 
   /** Returns whether the result contains the value that the field had before. */

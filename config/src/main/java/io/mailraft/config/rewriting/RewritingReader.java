@@ -156,10 +156,9 @@ public final class RewritingReader {
   private static String srsDomain(String text) {
     return DomainName.of(text)
         .filter(name -> name.indexOf('.') > 0)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text) + " is not a domain, like srs.example.com"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text) + " is not a domain, like srs.example.com"));
   }
 
   private List<HeaderRule> headers(YamlSection rewriting) {

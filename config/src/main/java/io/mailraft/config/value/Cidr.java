@@ -41,11 +41,10 @@ public record Cidr(InetAddress network, int prefix) {
     int slash = text.indexOf('/');
     InetAddress network =
         HostNames.literal(slash < 0 ? text : text.substring(0, slash))
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        ConfigProblems.quoted(text)
-                            + " is not a network; write address/prefix, like 192.0.2.0/24"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    ConfigProblems.quoted(text)
+                        + " is not a network; write address/prefix, like 192.0.2.0/24"));
     if (slash < 0) {
       return new Cidr(network, network.getAddress().length * 8);
     }

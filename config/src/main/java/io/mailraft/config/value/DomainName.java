@@ -57,12 +57,11 @@ public final class DomainName {
   public static String ofSenders(String text) {
     return of(text)
         .filter(name -> name.indexOf('.') > 0)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text)
-                        + " is not a domain such as example.com"
-                        + (text.startsWith("*.") ? "; a domain includes its subdomains" : "")));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text)
+                    + " is not a domain such as example.com"
+                    + (text.startsWith("*.") ? "; a domain includes its subdomains" : "")));
   }
 
   /**

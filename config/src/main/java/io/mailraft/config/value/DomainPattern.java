@@ -21,12 +21,11 @@ public record DomainPattern(String domain, boolean subdomains) {
     boolean below = text.startsWith(BELOW);
     return DomainName.of(below ? text.substring(BELOW.length()) : text)
         .map(domain -> new DomainPattern(domain, below))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text)
-                        + " is not a domain; write example.com, or *.example.com for its"
-                        + " subdomains"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text)
+                    + " is not a domain; write example.com, or *.example.com for its"
+                    + " subdomains"));
   }
 
   /**

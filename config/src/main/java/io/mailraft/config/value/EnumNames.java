@@ -25,13 +25,12 @@ public final class EnumNames {
     return Arrays.stream(type.getEnumConstants())
         .filter(constant -> of(constant).equals(word))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(word)
-                        + " is not one of "
-                        + Arrays.stream(type.getEnumConstants())
-                            .map(EnumNames::of)
-                            .collect(Collectors.joining(", "))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(word)
+                    + " is not one of "
+                    + Arrays.stream(type.getEnumConstants())
+                        .map(EnumNames::of)
+                        .collect(Collectors.joining(", "))));
   }
 }

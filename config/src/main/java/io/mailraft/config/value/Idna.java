@@ -65,14 +65,13 @@ final class Idna {
     StringBuilder lower = new StringBuilder();
     Normalizer.normalize(label, Form.NFKC)
         .codePoints()
-        .forEach(
-            codePoint -> {
-              if (codePoint == 0x130) {
-                lower.append("i\u0307"); // Capital I with dot is the only letter that maps to two.
-              } else if (!isIgnored(codePoint)) {
-                lower.appendCodePoint(Character.toLowerCase(codePoint));
-              }
-            });
+        .forEach(codePoint -> {
+          if (codePoint == 0x130) {
+            lower.append("i\u0307"); // Capital I with dot is the only letter that maps to two.
+          } else if (!isIgnored(codePoint)) {
+            lower.appendCodePoint(Character.toLowerCase(codePoint));
+          }
+        });
     return Normalizer.normalize(lower, Form.NFKC);
   }
 

@@ -23,13 +23,12 @@ public final class ListNames {
         !name.isEmpty()
             && name.length() <= CHARS_MAX
             && name.chars()
-                .allMatch(
-                    c ->
-                        (c >= 'a' && c <= 'z')
-                            || (c >= '0' && c <= '9')
-                            || c == '.'
-                            || c == '-'
-                            || c == '_');
+                .allMatch(c ->
+                    (c >= 'a' && c <= 'z')
+                        || (c >= '0' && c <= '9')
+                        || c == '.'
+                        || c == '-'
+                        || c == '_');
     return valid ? Optional.of(name) : Optional.empty();
   }
 }

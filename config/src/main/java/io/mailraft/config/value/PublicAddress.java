@@ -24,11 +24,10 @@ public record PublicAddress(InetAddress address, OptionalInt port) {
     HostPort parsed = HostPort.parse(text);
     InetAddress address =
         HostNames.literal(parsed.host())
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        ConfigProblems.quoted(text)
-                            + " is not an address, like 192.0.2.1 or 192.0.2.1:25"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    ConfigProblems.quoted(text)
+                        + " is not an address, like 192.0.2.1 or 192.0.2.1:25"));
     return new PublicAddress(address, OptionalInt.of(parsed.port()));
   }
 }

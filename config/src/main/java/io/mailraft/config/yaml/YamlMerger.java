@@ -85,9 +85,8 @@ public final class YamlMerger {
   private static Optional<NodeTuple> remove(List<NodeTuple> keys, String name) {
     Optional<NodeTuple> found =
         keys.stream()
-            .filter(
-                tuple ->
-                    tuple.getKeyNode() instanceof ScalarNode key && key.getValue().equals(name))
+            .filter(tuple ->
+                tuple.getKeyNode() instanceof ScalarNode key && key.getValue().equals(name))
             .findFirst();
     found.ifPresent(keys::remove);
     return found;

@@ -539,12 +539,11 @@ public final class YamlSection {
   /** Returns the keys that no reader has requested so far, with their values, as YAML. */
   public String unreadText() {
     List<NodeTuple> unread = new ArrayList<>();
-    values.forEach(
-        (key, value) -> {
-          if (!knownKeys.contains(key)) {
-            unread.add(new NodeTuple(new ScalarNode(Tag.STR, key, ScalarStyle.PLAIN), value));
-          }
-        });
+    values.forEach((key, value) -> {
+      if (!knownKeys.contains(key)) {
+        unread.add(new NodeTuple(new ScalarNode(Tag.STR, key, ScalarStyle.PLAIN), value));
+      }
+    });
     return unread.isEmpty()
         ? ""
         : YamlWriter.write(new MappingNode(Tag.MAP, unread, FlowStyle.BLOCK));

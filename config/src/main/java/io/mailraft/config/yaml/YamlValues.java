@@ -93,19 +93,16 @@ final class YamlValues {
     }
     StringBuilder quoted = new StringBuilder("\"");
     text.codePoints()
-        .forEach(
-            c -> {
-              if (c == '"' || c == '\\') {
-                quoted.append('\\').appendCodePoint(c);
-              } else if ((c >= ' ' && c <= '~') || Character.isLetter(c)) {
-                quoted.appendCodePoint(c);
-              } else {
-                quoted.append(
-                    c == '\n'
-                        ? "\\n"
-                        : c > 0xffff ? "\\U%08x".formatted(c) : "\\u%04x".formatted(c));
-              }
-            });
+        .forEach(c -> {
+          if (c == '"' || c == '\\') {
+            quoted.append('\\').appendCodePoint(c);
+          } else if ((c >= ' ' && c <= '~') || Character.isLetter(c)) {
+            quoted.appendCodePoint(c);
+          } else {
+            quoted.append(
+                c == '\n' ? "\\n" : c > 0xffff ? "\\U%08x".formatted(c) : "\\u%04x".formatted(c));
+          }
+        });
     return quoted.append('"').toString();
   }
 

@@ -44,9 +44,8 @@ public final class AddressKey {
     return DomainName.of(text.substring(at + 1))
         .filter(_ -> at >= localCharsMin)
         .map(domain -> of(text.substring(0, at), domain))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    ConfigProblems.quoted(text) + " is not an address, like " + examples));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                ConfigProblems.quoted(text) + " is not an address, like " + examples));
   }
 }

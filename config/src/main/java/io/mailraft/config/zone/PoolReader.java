@@ -51,20 +51,19 @@ final class PoolReader {
     Map<String, Integer> lines = new HashMap<>();
     for (YamlSection entry : zone.entries("pool", SOURCES_MAX)) {
       source(entry)
-          .ifPresent(
-              source -> {
-                sources.add(source);
-                Integer first = lines.putIfAbsent(source.id(), entry.line(key(source)));
-                if (first != null) {
-                  entry.refuse(
-                      key(source),
-                      source.id()
-                          + " is already in this pool, in "
-                          + entry.reference(first)
-                          + "; to use it more often, increase its weight");
-                }
-                checkSameInAllPools(source, name, entry);
-              });
+          .ifPresent(source -> {
+            sources.add(source);
+            Integer first = lines.putIfAbsent(source.id(), entry.line(key(source)));
+            if (first != null) {
+              entry.refuse(
+                  key(source),
+                  source.id()
+                      + " is already in this pool, in "
+                      + entry.reference(first)
+                      + "; to use it more often, increase its weight");
+            }
+            checkSameInAllPools(source, name, entry);
+          });
     }
     return new ZonePool(
         sources,
@@ -163,11 +162,9 @@ final class PoolReader {
     section.end();
     return socks5
         .map(server -> new SourceProxy(SourceProxy.Protocol.SOCKS5, server, login))
-        .or(
-            () ->
-                haproxy.map(
-                    server ->
-                        new SourceProxy(SourceProxy.Protocol.HAPROXY, server, Optional.empty())));
+        .or(() ->
+            haproxy.map(
+                server -> new SourceProxy(SourceProxy.Protocol.HAPROXY, server, Optional.empty())));
   }
 
   private static HostPort server(String text) {
@@ -193,11 +190,10 @@ final class PoolReader {
   private static InetAddress address(String text) {
     InetAddress address =
         HostNames.literal(text)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        ConfigProblems.quoted(text)
-                            + " is not an address, like 192.0.2.1 or 2001:db8::1"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    ConfigProblems.quoted(text)
+                        + " is not an address, like 192.0.2.1 or 2001:db8::1"));
     if (address.isAnyLocalAddress()
         || address.isMulticastAddress()
         || address.getHostAddress().equals(BROADCAST)) {

@@ -208,30 +208,26 @@ public final class ReceiverResolver {
     for (Throttle limits : ofDocument) {
       limits
           .rate()
-          .ifPresent(
-              rate ->
-                  values.add(
-                      new Setting(
-                          "rate",
-                          rate + ", burst " + limits.burst() + ", " + scope(limits),
-                          origin(limits))));
+          .ifPresent(rate ->
+              values.add(
+                  new Setting(
+                      "rate",
+                      rate + ", burst " + limits.burst() + ", " + scope(limits),
+                      origin(limits))));
       limits
           .connections()
-          .ifPresent(
-              most ->
-                  values.add(
-                      new Setting("connections", most + ", " + scope(limits), origin(limits))));
+          .ifPresent(most ->
+              values.add(new Setting("connections", most + ", " + scope(limits), origin(limits))));
     }
     List<ReceiverTable.Rules> matching =
         new ArrayList<>(ReceiverTable.matching(tables, List.of(domain), false));
     matching.addAll(ReceiverTable.matching(tables, mxHosts, true));
     for (ReceiverKey<?> key : ReceiverKey.ALL) {
       describe(key, matching)
-          .or(
-              () ->
-                  ofZone
-                      .given(key)
-                      .map(value -> setting(key, value, "zones." + zone.name() + "." + key.name())))
+          .or(() ->
+              ofZone
+                  .given(key)
+                  .map(value -> setting(key, value, "zones." + zone.name() + "." + key.name())))
           .or(() -> describe(key, defaults))
           .ifPresent(values::add);
     }
@@ -450,13 +446,12 @@ public final class ReceiverResolver {
       rules
           .connections()
           .filter(limits -> limits.connections().isPresent())
-          .ifPresent(
-              limits ->
-                  values.add(
-                      new Setting(
-                          "connections",
-                          limits.connections().getAsInt() + ", " + scope(limits),
-                          rules.pattern())));
+          .ifPresent(limits ->
+              values.add(
+                  new Setting(
+                      "connections",
+                      limits.connections().getAsInt() + ", " + scope(limits),
+                      rules.pattern())));
       for (ReceiverKey<?> key : ReceiverKey.ALL) {
         rules
             .settings()
@@ -474,10 +469,7 @@ public final class ReceiverResolver {
             name -> name.equals(zone.name()) ? zone.receivers() : ReceiverTable.NONE,
             general)
         .flatMap(ReceiverTable.Rules::connections)
-        .or(
-            () ->
-                profiles
-                    .rules(Throttle.entryOf(counter))
-                    .flatMap(ReceiverTable.Rules::connections));
+        .or(() ->
+            profiles.rules(Throttle.entryOf(counter)).flatMap(ReceiverTable.Rules::connections));
   }
 }

@@ -48,11 +48,10 @@ final class ReceiverProfilesTest {
   void a_limit_of_the_operator_replaces_that_of_the_profile() throws Exception {
     assertThat(policy("zones: {}", COMCAST).limits())
         .singleElement()
-        .satisfies(
-            limit -> {
-              assertThat(limit.connections()).isEqualTo(OptionalInt.of(25));
-              assertThat(limit.per()).isEqualTo(Throttle.Scope.SOURCE);
-            });
+        .satisfies(limit -> {
+          assertThat(limit.connections()).isEqualTo(OptionalInt.of(25));
+          assertThat(limit.per()).isEqualTo(Throttle.Scope.SOURCE);
+        });
     String document =
         "receivers: { default: { connections: 40 }, example.com: { rate: 9/second } }";
     assertThat(policy(document, COMCAST).limits())

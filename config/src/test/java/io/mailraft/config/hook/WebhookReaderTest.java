@@ -59,11 +59,11 @@ final class WebhookReaderTest {
   void all_endpoints_together_ask_for_few_header_fields() {
     String yaml =
         """
-    webhooks:
-      endpoints:
-        a: { url: "https://example.com/", secret: s, headerFields: [a, b, c, d, e, f] }
-        b: { url: "https://example.com/", secret: s, headerFields: [A, g, h, i, j%s] }
-    """;
+        webhooks:
+          endpoints:
+            a: { url: "https://example.com/", secret: s, headerFields: [a, b, c, d, e, f] }
+            b: { url: "https://example.com/", secret: s, headerFields: [A, g, h, i, j%s] }
+        """;
     assertThatCode(() -> ClusterDocumentYaml.parse(yaml.formatted(""), "x.yaml"))
         .doesNotThrowAnyException();
     assertThatCode(() -> ClusterDocumentYaml.parse(yaml.formatted(", k"), "x.yaml"))

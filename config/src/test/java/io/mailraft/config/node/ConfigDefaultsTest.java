@@ -142,9 +142,8 @@ final class ConfigDefaultsTest {
 
   @Test
   void a_http_listener_behind_a_proxy_does_not_serve_everyone() {
-    assertThatThrownBy(
-            () ->
-                ConfigLoader.parse("http: { listen: \"127.0.0.1:80\", proxies: [127.0.0.1] }", "f"))
+    assertThatThrownBy(() ->
+            ConfigLoader.parse("http: { listen: \"127.0.0.1:80\", proxies: [127.0.0.1] }", "f"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("127.0.0.1:80 is behind a proxy and would serve everyone");
   }

@@ -66,15 +66,14 @@ final class DocumentKeysTest {
   private static List<String> problems(
       Set<String> known, Set<String> released, int level, Map<String, Integer> since) {
     List<String> problems = new ArrayList<>();
-    known.forEach(
-        path -> {
-          int declared = since.getOrDefault(path, 0);
-          if (!released.contains(path) && declared != level + 1) {
-            problems.add("new, so add to DocumentKeys.SINCE with " + (level + 1) + ": " + path);
-          } else if (released.contains(path) && declared > level) {
-            problems.add("released already with level " + level + ": " + path);
-          }
-        });
+    known.forEach(path -> {
+      int declared = since.getOrDefault(path, 0);
+      if (!released.contains(path) && declared != level + 1) {
+        problems.add("new, so add to DocumentKeys.SINCE with " + (level + 1) + ": " + path);
+      } else if (released.contains(path) && declared > level) {
+        problems.add("released already with level " + level + ": " + path);
+      }
+    });
     released.stream()
         .filter(path -> !known.contains(path))
         .forEach(path -> problems.add("released, so documents in use may hold it: " + path));

@@ -69,13 +69,10 @@ final class AutomationTest {
         .hasMessageContaining("must be change_zone");
     assertThatThrownBy(() -> parse("{ when: unreachable, times: 3, do: change_zone, zone: relay }"))
         .hasMessageContaining("times");
-    assertThatThrownBy(
-            () ->
-                ClusterDocumentYaml.parse(
-                    "zones: { relay: {} }\nreceivers: { example.net: { automation: ["
-                        + rule
-                        + "] } }",
-                    "test"))
+    assertThatThrownBy(() ->
+            ClusterDocumentYaml.parse(
+                "zones: { relay: {} }\nreceivers: { example.net: { automation: [" + rule + "] } }",
+                "test"))
         .hasMessageContaining("move the rule to receivers.default");
   }
 

@@ -57,7 +57,8 @@ class YamlEditorTest {
           - 2
         -
         - []
-      # tail""";
+      # tail\
+      """;
 
   private static YamlEditor editor(String text) throws ConfigException {
     return YamlEditor.of(text, "test.yaml");
@@ -173,13 +174,12 @@ class YamlEditorTest {
     } else if (value instanceof List<?> items) {
       items.forEach(item -> children.put(children.size(), item));
     }
-    children.forEach(
-        (key, child) -> {
-          List<String> longer = new ArrayList<>(path);
-          longer.add(key.toString());
-          paths.add(longer);
-          collect(child, longer, paths);
-        });
+    children.forEach((key, child) -> {
+      List<String> longer = new ArrayList<>(path);
+      longer.add(key.toString());
+      paths.add(longer);
+      collect(child, longer, paths);
+    });
   }
 
   @ParameterizedTest

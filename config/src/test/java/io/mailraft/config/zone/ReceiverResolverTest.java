@@ -174,9 +174,8 @@ final class ReceiverResolverTest {
         .isThrownBy(() -> ClusterDocumentYaml.parse("receivers:\n  " + entry, "f"))
         .withMessage("f:2: receivers." + problem);
     assertThatExceptionOfType(ConfigException.class)
-        .isThrownBy(
-            () ->
-                ClusterDocumentYaml.parse("zones: { x: { receivers: {\n  " + entry + " } } }", "f"))
+        .isThrownBy(() ->
+            ClusterDocumentYaml.parse("zones: { x: { receivers: {\n  " + entry + " } } }", "f"))
         .withMessage("f:2: zones.x.receivers." + problem);
   }
 }

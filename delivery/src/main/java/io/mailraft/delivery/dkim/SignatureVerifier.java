@@ -184,12 +184,10 @@ public final class SignatureVerifier {
     for (String name : names) {
       Optional.ofNullable(unused.get(name))
           .map(Deque::pollLast)
-          .ifPresent(
-              field -> {
-                write(
-                    field, text(header, field.valueStart(), field.end()), header, relaxed, signed);
-                signed.writeBytes(new byte[] {'\r', '\n'});
-              });
+          .ifPresent(field -> {
+            write(field, text(header, field.valueStart(), field.end()), header, relaxed, signed);
+            signed.writeBytes(new byte[] {'\r', '\n'});
+          });
     }
     List<String> tags = new ArrayList<>();
     for (String tag :

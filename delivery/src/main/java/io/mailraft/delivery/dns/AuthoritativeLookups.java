@@ -69,14 +69,13 @@ public final class AuthoritativeLookups {
     }
     return begin(name, type, STEPS_MAX)
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .exceptionallyCompose(
-            failure -> {
-              LOG.debug("no authoritative answer, asking the resolver name={}", name, failure);
-              if (Failures.unwrap(failure) instanceof TimeoutException) {
-                silent = true;
-              }
-              return resolver.lookupAgain(text, type);
-            });
+        .exceptionallyCompose(failure -> {
+          LOG.debug("no authoritative answer, asking the resolver name={}", name, failure);
+          if (Failures.unwrap(failure) instanceof TimeoutException) {
+            silent = true;
+          }
+          return resolver.lookupAgain(text, type);
+        });
   }
 
   /** Returns the last labels of a name, without counting the root. */
@@ -96,16 +95,14 @@ public final class AuthoritativeLookups {
     Name zone = suffix(name, labels);
     return resolver
         .lookup(zone.toString(), Type.NS)
-        .thenCompose(
-            answer ->
-                switch (answer) {
-                  case Answer.Found found -> CompletableFuture.completedFuture(found.records());
-                  case Answer.NoData _ when !zone.equals(name) && labels < STEPS_MAX ->
-                      servers(name, labels + 1);
-                  default ->
-                      CompletableFuture.failedFuture(
-                          new IOException("no name servers for " + zone));
-                });
+        .thenCompose(answer ->
+            switch (answer) {
+              case Answer.Found found -> CompletableFuture.completedFuture(found.records());
+              case Answer.NoData _ when !zone.equals(name) && labels < STEPS_MAX ->
+                  servers(name, labels + 1);
+              default ->
+                  CompletableFuture.failedFuture(new IOException("no name servers for " + zone));
+            });
   }
 
   private CompletableFuture<Answer> ask(List<Record> servers, Name name, int type, int steps) {
@@ -117,43 +114,39 @@ public final class AuthoritativeLookups {
         CompletableFuture.allOf(
                 servers.stream()
                     .limit(SERVERS_MAX)
-                    .map(
-                        server ->
-                            query(((NSRecord) server).getTarget(), name, type)
-                                .thenAccept(first::complete))
+                    .map(server ->
+                        query(((NSRecord) server).getTarget(), name, type)
+                            .thenAccept(first::complete))
                     .toArray(CompletableFuture<?>[]::new))
-            .exceptionally(
-                failure -> {
-                  first.completeExceptionally(failure);
-                  return null;
-                });
-    return first.thenCompose(
-        response -> {
-          if (!response.getHeader().getFlag(Flags.AA)) {
-            return ask(referral(response, name), name, type, steps - 1);
-          }
-          List<Record> records =
-              response.getSection(Section.ANSWER).stream()
-                  .filter(record -> record.getName().equals(name))
-                  .toList();
-          if (!records.isEmpty() && records.getFirst() instanceof CNAMERecord alias) {
-            return begin(alias.getTarget(), type, steps - 1);
-          }
-          List<Record> found = records.stream().filter(record -> record.getType() == type).toList();
-          Answer none =
-              response.getRcode() == Rcode.NXDOMAIN ? new Answer.NoName() : new Answer.NoData();
-          return CompletableFuture.completedFuture(
-              found.isEmpty() ? none : new Answer.Found(found, false));
-        });
+            .exceptionally(failure -> {
+              first.completeExceptionally(failure);
+              return null;
+            });
+    return first.thenCompose(response -> {
+      if (!response.getHeader().getFlag(Flags.AA)) {
+        return ask(referral(response, name), name, type, steps - 1);
+      }
+      List<Record> records =
+          response.getSection(Section.ANSWER).stream()
+              .filter(record -> record.getName().equals(name))
+              .toList();
+      if (!records.isEmpty() && records.getFirst() instanceof CNAMERecord alias) {
+        return begin(alias.getTarget(), type, steps - 1);
+      }
+      List<Record> found = records.stream().filter(record -> record.getType() == type).toList();
+      Answer none =
+          response.getRcode() == Rcode.NXDOMAIN ? new Answer.NoName() : new Answer.NoData();
+      return CompletableFuture.completedFuture(
+          found.isEmpty() ? none : new Answer.Found(found, false));
+    });
   }
 
   private static List<Record> referral(Message response, Name name) {
     return response.getSection(Section.AUTHORITY).stream()
-        .filter(
-            record ->
-                record instanceof NSRecord
-                    && record.getName().labels() > 2
-                    && name.subdomain(record.getName()))
+        .filter(record ->
+            record instanceof NSRecord
+                && record.getName().labels() > 2
+                && name.subdomain(record.getName()))
         .toList();
   }
 
@@ -163,35 +156,32 @@ public final class AuthoritativeLookups {
     query.getHeader().unsetFlag(Flags.RD);
     return send(server, Type.A, query)
         .exceptionallyCompose(_ -> send(server, Type.AAAA, query))
-        .thenCompose(
-            response ->
-                (response.getRcode() == Rcode.NOERROR || response.getRcode() == Rcode.NXDOMAIN)
-                        && (response.getHeader().getFlag(Flags.AA)
-                            || !referral(response, name).isEmpty())
-                    ? CompletableFuture.completedFuture(response)
-                    : CompletableFuture.failedFuture(
-                        new IOException(server + " is not authoritative")));
+        .thenCompose(response ->
+            (response.getRcode() == Rcode.NOERROR || response.getRcode() == Rcode.NXDOMAIN)
+                    && (response.getHeader().getFlag(Flags.AA)
+                        || !referral(response, name).isEmpty())
+                ? CompletableFuture.completedFuture(response)
+                : CompletableFuture.failedFuture(
+                    new IOException(server + " is not authoritative")));
   }
 
   private CompletableFuture<Message> send(Name server, int addressType, Message query) {
     return resolver
         .lookup(server.toString(), addressType)
-        .thenCompose(
-            answer -> {
-              if (answer instanceof Answer.Found found) {
-                InetAddress address =
-                    DnsAddresses.of(found.records().getFirst().rdataToWireCanonical());
-                // The name server of a domain can run on the machine of a node.
-                if (address.isLoopbackAddress() || addresses.refusal(address).isEmpty()) {
-                  SimpleResolver client = new SimpleResolver(address);
-                  client.setTCP(true);
-                  client.setTimeout(TIMEOUT.multipliedBy(2));
-                  client.setIoClientFactory(new AnswerScreen());
-                  return client.sendAsync(query, Runnable::run);
-                }
-              }
-              return CompletableFuture.failedFuture(
-                  new IOException(server + " has no usable address"));
-            });
+        .thenCompose(answer -> {
+          if (answer instanceof Answer.Found found) {
+            InetAddress address =
+                DnsAddresses.of(found.records().getFirst().rdataToWireCanonical());
+            // The name server of a domain can run on the machine of a node.
+            if (address.isLoopbackAddress() || addresses.refusal(address).isEmpty()) {
+              SimpleResolver client = new SimpleResolver(address);
+              client.setTCP(true);
+              client.setTimeout(TIMEOUT.multipliedBy(2));
+              client.setIoClientFactory(new AnswerScreen());
+              return client.sendAsync(query, Runnable::run);
+            }
+          }
+          return CompletableFuture.failedFuture(new IOException(server + " has no usable address"));
+        });
   }
 }

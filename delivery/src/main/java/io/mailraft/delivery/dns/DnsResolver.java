@@ -203,10 +203,9 @@ public final class DnsResolver {
     answers
         .asMap()
         .values()
-        .removeIf(
-            answer ->
-                answer.state() == Future.State.SUCCESS
-                    && !(answer.resultNow() instanceof Answer.Found));
+        .removeIf(answer ->
+            answer.state() == Future.State.SUCCESS
+                && !(answer.resultNow() instanceof Answer.Found));
   }
 
   private static Resolver validating(Resolver resolver, List<String> trustAnchors) {
@@ -263,14 +262,12 @@ public final class DnsResolver {
   public void logDnssec() {
     var _ =
         lookup(".", Type.NS)
-            .thenRun(
-                () -> {
-                  DnssecStatus status = dnssec();
-                  if (!status.active()) {
-                    LOG.info(
-                        "DNSSEC inactive, so DANE has no effect detail=\"{}\"", status.detail());
-                  }
-                });
+            .thenRun(() -> {
+              DnssecStatus status = dnssec();
+              if (!status.active()) {
+                LOG.info("DNSSEC inactive, so DANE has no effect detail=\"{}\"", status.detail());
+              }
+            });
   }
 
   /**
@@ -397,12 +394,11 @@ public final class DnsResolver {
     return session
         .build()
         .lookupAsync(name, question.type())
-        .thenApply(
-            result ->
-                answer(
-                    result,
-                    question.type(),
-                    recorder.authenticated() && (validates || used.isTrusted())))
+        .thenApply(result ->
+            answer(
+                result,
+                question.type(),
+                recorder.authenticated() && (validates || used.isTrusted())))
         .exceptionally(e -> failed(question, e))
         .thenApply(answer -> budget.failure().map(e -> failed(question, e)).orElse(answer))
         .whenComplete((answer, thrown) -> budget.release())

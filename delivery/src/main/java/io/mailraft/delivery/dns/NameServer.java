@@ -35,11 +35,10 @@ final class NameServer extends SimpleResolver {
   public CompletionStage<Message> sendAsync(Message query, Executor executor) {
     // An old server answers a query with EDNS with FORMERR (RFC 6891 7).
     return super.sendAsync(query, executor)
-        .thenCompose(
-            answer ->
-                answer.getRcode() == Rcode.FORMERR
-                    ? withoutEdns.sendAsync(query, executor)
-                    : CompletableFuture.completedFuture(answer))
+        .thenCompose(answer ->
+            answer.getRcode() == Rcode.FORMERR
+                ? withoutEdns.sendAsync(query, executor)
+                : CompletableFuture.completedFuture(answer))
         .thenCompose(NameServer::definite);
   }
 

@@ -27,24 +27,22 @@ final class TcpQuery {
     Thread thread =
         Thread.ofVirtual()
             .name("dns-tcp-query")
-            .start(
-                () -> {
-                  try {
-                    answer.complete(exchange(server, query));
-                  } catch (IOException | RuntimeException e) {
-                    answer.completeExceptionally(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                answer.complete(exchange(server, query));
+              } catch (IOException | RuntimeException e) {
+                answer.completeExceptionally(e);
+              }
+            });
     return answer
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .exceptionallyCompose(
-            failure -> {
-              if (!(failure instanceof TimeoutException)) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              thread.interrupt(); // Closes the connection.
-              return CompletableFuture.failedFuture(new SocketTimeoutException("Query timed out"));
-            });
+        .exceptionallyCompose(failure -> {
+          if (!(failure instanceof TimeoutException)) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          thread.interrupt(); // Closes the connection.
+          return CompletableFuture.failedFuture(new SocketTimeoutException("Query timed out"));
+        });
   }
 
   private static byte[] exchange(InetSocketAddress server, byte[] query) throws IOException {

@@ -69,12 +69,11 @@ final class ValidationBudget implements Executor {
   CompletionStage<Message> charge(CompletionStage<Message> answer) {
     return answer
         .thenApply(this::check)
-        .whenComplete(
-            (message, thrown) -> {
-              if (thrown != null) {
-                failure = Optional.of(thrown);
-              }
-            });
+        .whenComplete((message, thrown) -> {
+          if (thrown != null) {
+            failure = Optional.of(thrown);
+          }
+        });
   }
 
   /**

@@ -386,11 +386,10 @@ public final class DeliveryEngine implements AutoCloseable {
             : resources
                 .mxResolver()
                 .find(known.assignment().config(), domain, true)
-                .thenCompose(
-                    route ->
-                        route instanceof Route.ToSite site
-                            ? known.test(site).orElse(untested)
-                            : untested))
+                .thenCompose(route ->
+                    route instanceof Route.ToSite site
+                        ? known.test(site).orElse(untested)
+                        : untested))
         .thenApply(result -> result == ConnectionCheck.Result.READY);
   }
 
@@ -428,9 +427,8 @@ public final class DeliveryEngine implements AutoCloseable {
     List<Zone> all = allZones();
     return all.stream().allMatch(Zone::isFullyApplied)
         && resources.connectionLimits().open().entrySet().stream()
-            .allMatch(
-                limit ->
-                    limit.getValue() <= connectionsMax(limit.getKey()).orElse(Integer.MAX_VALUE));
+            .allMatch(limit ->
+                limit.getValue() <= connectionsMax(limit.getKey()).orElse(Integer.MAX_VALUE));
   }
 
   /** Returns this node's share of a connection limit for receivers; empty without such a limit. */
@@ -464,15 +462,14 @@ public final class DeliveryEngine implements AutoCloseable {
         urgentUntilNanos = System.nanoTime() + URGENT_TIME.toNanos();
       }
     }
-    byZone.forEach(
-        (name, some) -> {
-          Zone zone = known.get(name);
-          if (zone != null) {
-            offer(zone, some);
-          } else {
-            returnAll(some, stopped.isDone() ? STOPPING : UNKNOWN_ZONE);
-          }
-        });
+    byZone.forEach((name, some) -> {
+      Zone zone = known.get(name);
+      if (zone != null) {
+        offer(zone, some);
+      } else {
+        returnAll(some, stopped.isDone() ? STOPPING : UNKNOWN_ZONE);
+      }
+    });
   }
 
   private void offer(Zone zone, List<Claim> claims) {
@@ -544,12 +541,11 @@ public final class DeliveryEngine implements AutoCloseable {
     boolean ofZone = limit.startsWith(SiteStatus.ZONE_LIMIT);
     return zones.entrySet().stream()
         .filter(zone -> !ofZone || limit.equals(SiteStatus.ZONE_LIMIT + zone.getKey()))
-        .flatMap(
-            zone ->
-                zone
-                    .getValue()
-                    .connectionUsage(ofZone ? Optional.empty() : Optional.of(limit))
-                    .stream())
+        .flatMap(zone ->
+            zone
+                .getValue()
+                .connectionUsage(ofZone ? Optional.empty() : Optional.of(limit))
+                .stream())
         .sorted(Comparator.comparingInt(ConnectionUsage::connections).reversed())
         .toList();
   }
@@ -587,16 +583,14 @@ public final class DeliveryEngine implements AutoCloseable {
         CompletableFuture.allOf(all.stream().map(Zone::stop).toArray(CompletableFuture<?>[]::new));
     var _ = loops.schedule(() -> all.forEach(Zone::abandon), time.toNanos(), TimeUnit.NANOSECONDS);
     var _ =
-        drained.whenComplete(
-            (none, thrown) ->
-                loops
-                    .shutdownGracefully(0, SHUTDOWN_MAX.toMillis(), TimeUnit.MILLISECONDS)
-                    .addListener(
-                        done -> {
-                          stsPolicies.close();
-                          background.shutdown();
-                          stopped.complete(null);
-                        }));
+        drained.whenComplete((none, thrown) ->
+            loops
+                .shutdownGracefully(0, SHUTDOWN_MAX.toMillis(), TimeUnit.MILLISECONDS)
+                .addListener(done -> {
+                  stsPolicies.close();
+                  background.shutdown();
+                  stopped.complete(null);
+                }));
     return stopped;
   }
 

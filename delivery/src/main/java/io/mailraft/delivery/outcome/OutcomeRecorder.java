@@ -103,19 +103,17 @@ public final class OutcomeRecorder {
     var _ =
         nextHops
             .onFailed(activeClaim.claim(), reply, refusal.category())
-            .thenAccept(
-                refusesAll -> {
-                  if (refusesAll) {
-                    deferredByNextHop(activeClaim, reply, route);
-                  } else {
-                    bounced(activeClaim, reply, route, refusal);
-                  }
-                })
-            .exceptionally(
-                e -> {
-                  LOG.error("recording a refusal failed claim={}", activeClaim.claim(), e);
-                  return null;
-                });
+            .thenAccept(refusesAll -> {
+              if (refusesAll) {
+                deferredByNextHop(activeClaim, reply, route);
+              } else {
+                bounced(activeClaim, reply, route, refusal);
+              }
+            })
+            .exceptionally(e -> {
+              LOG.error("recording a refusal failed claim={}", activeClaim.claim(), e);
+              return null;
+            });
   }
 
   private void bounced(
@@ -173,14 +171,13 @@ public final class OutcomeRecorder {
   private static String text(ActiveClaim activeClaim, SmtpReply reply) {
     return activeClaim
         .refusal()
-        .map(
-            before ->
-                cut(reply)
-                    + " (first tried "
-                    + before.route().host()
-                    + ": "
-                    + cut(before.reply())
-                    + ")")
+        .map(before ->
+            cut(reply)
+                + " (first tried "
+                + before.route().host()
+                + ": "
+                + cut(before.reply())
+                + ")")
         .orElseGet(reply::text);
   }
 

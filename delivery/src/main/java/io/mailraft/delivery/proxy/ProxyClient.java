@@ -135,14 +135,13 @@ public final class ProxyClient {
                     new ProxyHandshake(proxy, channel, access.login(), request)
                         .start(access.addresses().getFirst()),
                 channel.eventLoop())
-            .whenComplete(
-                (none, thrown) -> {
-                  if (thrown == null) {
-                    connected.setSuccess();
-                  } else {
-                    onConnectFailed(connected, Failures.unwrap(thrown));
-                  }
-                });
+            .whenComplete((none, thrown) -> {
+              if (thrown == null) {
+                connected.setSuccess();
+              } else {
+                onConnectFailed(connected, Failures.unwrap(thrown));
+              }
+            });
     return connected;
   }
 
@@ -182,9 +181,8 @@ public final class ProxyClient {
     var _ =
         access()
             .thenComposeAsync(access -> checkAddress(loop, access, 0), loop)
-            .whenComplete(
-                (none, thrown) ->
-                    onChecked(check, Optional.ofNullable(thrown).map(this::toFailure)));
+            .whenComplete((none, thrown) ->
+                onChecked(check, Optional.ofNullable(thrown).map(this::toFailure)));
     return check;
   }
 
@@ -204,11 +202,10 @@ public final class ProxyClient {
     return new ProxyHandshake(proxy, registered.channel(), access.login(), Optional.empty())
         .start(address)
         .thenRun(() -> workingAddress = Optional.of(address))
-        .exceptionallyCompose(
-            thrown ->
-                index + 1 < access.addresses().size()
-                    ? checkAddress(loop, access, index + 1)
-                    : CompletableFuture.failedFuture(thrown));
+        .exceptionallyCompose(thrown ->
+            index + 1 < access.addresses().size()
+                ? checkAddress(loop, access, index + 1)
+                : CompletableFuture.failedFuture(thrown));
   }
 
   private void onChecked(
@@ -299,22 +296,19 @@ public final class ProxyClient {
         .read(login.secret())
         .copy()
         .orTimeout(ProxyHandshake.STEP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .handle(
-            (secret, thrown) -> {
-              if (thrown != null) {
-                throw failed(
-                    "secret " + login.secret() + " cannot be read: " + Failures.unwrap(thrown));
-              }
-              String password =
-                  octets(
-                      secret.orElseThrow(() -> failed("secret " + login.secret() + " is missing")));
-              if (password.length() > PASSWORD_BYTES_MAX) {
-                throw failed(
-                    "secret " + login.secret() + " has more than " + PASSWORD_BYTES_MAX + " bytes");
-              }
-              return Optional.of(
-                  new DefaultSocks5PasswordAuthRequest(octets(login.user()), password));
-            });
+        .handle((secret, thrown) -> {
+          if (thrown != null) {
+            throw failed(
+                "secret " + login.secret() + " cannot be read: " + Failures.unwrap(thrown));
+          }
+          String password =
+              octets(secret.orElseThrow(() -> failed("secret " + login.secret() + " is missing")));
+          if (password.length() > PASSWORD_BYTES_MAX) {
+            throw failed(
+                "secret " + login.secret() + " has more than " + PASSWORD_BYTES_MAX + " bytes");
+          }
+          return Optional.of(new DefaultSocks5PasswordAuthRequest(octets(login.user()), password));
+        });
   }
 
   /** Returns one character for each byte in UTF-8, because Netty writes a character as one byte. */

@@ -32,11 +32,10 @@ public final class ProxyClients {
     sources.stream()
         .flatMap(source -> source.proxy().stream())
         .distinct()
-        .forEach(
-            proxy -> {
-              ProxyClient known = removed.remove(proxy);
-              next.put(proxy, known == null ? start(proxy) : known);
-            });
+        .forEach(proxy -> {
+          ProxyClient known = removed.remove(proxy);
+          next.put(proxy, known == null ? start(proxy) : known);
+        });
     removed.values().forEach(ProxyClient::retire);
     clients = Map.copyOf(next);
   }

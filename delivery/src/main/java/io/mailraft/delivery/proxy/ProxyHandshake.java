@@ -126,16 +126,15 @@ final class ProxyHandshake extends ChannelDuplexHandler {
     enter(Step.TCP, STEP_TIMEOUT);
     channel
         .connect(new InetSocketAddress(address, proxy.server().port()))
-        .addListener(
-            done -> {
-              if (!done.isSuccess()) {
-                fail(text(done.cause()));
-              } else if (socks) {
-                offerMethods();
-              } else {
-                request.ifPresentOrElse(this::sendHeader, () -> enter(Step.OPEN, OPEN_TIME));
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            fail(text(done.cause()));
+          } else if (socks) {
+            offerMethods();
+          } else {
+            request.ifPresentOrElse(this::sendHeader, () -> enter(Step.OPEN, OPEN_TIME));
+          }
+        });
     return result;
   }
 

@@ -110,12 +110,11 @@ public final class ConnectionCheck {
 
   /** Evaluates the tests that have ended, and starts those that are due. */
   void check(Tester tester, long nowNanos) {
-    byZone.forEach(
-        (zone, suspicion) -> {
-          if (!evaluate(zone, suspicion) || !startTests(zone, suspicion, tester, nowNanos)) {
-            byZone.remove(zone, suspicion);
-          }
-        });
+    byZone.forEach((zone, suspicion) -> {
+      if (!evaluate(zone, suspicion) || !startTests(zone, suspicion, tester, nowNanos)) {
+        byZone.remove(zone, suspicion);
+      }
+    });
   }
 
   /** Returns whether the suspicion remains. */
@@ -132,11 +131,10 @@ public final class ConnectionCheck {
       suspicion.tests = List.of();
       if (results.contains(Result.FAILED) && ++suspicion.failedRounds >= FAILED_ROUNDS_MIN) {
         suspicion.fault =
-            suspicion.witness.map(
-                witness ->
-                    "no connection to receivers of zone %s, although node %s reaches %s; first failure: %s"
-                        .formatted(
-                            zone, witness.node(), witness.contact().receiver(), suspicion.reason));
+            suspicion.witness.map(witness ->
+                "no connection to receivers of zone %s, although node %s reaches %s; first failure: %s"
+                    .formatted(
+                        zone, witness.node(), witness.contact().receiver(), suspicion.reason));
       }
     }
     return true;
@@ -188,11 +186,9 @@ public final class ConnectionCheck {
         reported.stream()
             .filter(one -> one.contact().host().isPresent())
             .filter(one -> one.contact().nanos() - suspicion.sinceNanos > 0)
-            .filter(
-                one ->
-                    (suspicion.receivers.size() >= MANY_RECEIVERS
-                            && one.contact().zone().equals(zone))
-                        || suspicion.receivers.contains(one.contact().receiver()));
+            .filter(one ->
+                (suspicion.receivers.size() >= MANY_RECEIVERS && one.contact().zone().equals(zone))
+                    || suspicion.receivers.contains(one.contact().receiver()));
     return Stream.concat(suspicion.witness.stream(), fresh)
         .filter(
             one -> one.contact().zone().equals(zone) || !reached.contains(one.contact().receiver()))

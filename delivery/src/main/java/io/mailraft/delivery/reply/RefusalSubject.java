@@ -110,10 +110,9 @@ final class RefusalSubject {
   boolean namesSource(String someText) {
     return context.source().stream()
         .filter(name -> !isChosenByClient(name))
-        .anyMatch(
-            name ->
-                hasIpAddress(someText, name)
-                    || (context.stage() != ReplyContext.Stage.CONTENT && text.namesHost(name)));
+        .anyMatch(name ->
+            hasIpAddress(someText, name)
+                || (context.stage() != ReplyContext.Stage.CONTENT && text.namesHost(name)));
   }
 
   private boolean isChosenByClient(String name) {

@@ -17,28 +17,27 @@ record ReplyMeaning(ReplyCategory category, Optional<ReplyAction> action, HostLi
 
   /** Returns the action for a reply. */
   ReplyAction action(boolean permanent) {
-    return action.orElseGet(
-        () ->
-            switch (category) {
-              case IP_BLOCKLISTED -> ReplyAction.PAUSE_SOURCE;
-              case RATE_LIMITED -> ReplyAction.SLOW_DOWN;
-              case SENDER_DNS -> ReplyAction.SWITCH_SOURCE;
-              case GREYLISTED -> ReplyAction.DEFER;
-              case RECIPIENT_UNKNOWN,
-                  MAILBOX_FULL,
-                  INACTIVE,
-                  SPAM_CONTENT,
-                  DOMAIN_REPUTATION,
-                  AUTHENTICATION,
-                  TEMPORARY_SYSTEM,
-                  ROUTING_DNS,
-                  MESSAGE_TOO_LARGE,
-                  PROTOCOL_ERROR,
-                  POLICY,
-                  TLS_REQUIRED,
-                  OTHER,
-                  SIGNING_FAILED ->
-                  permanent ? ReplyAction.BOUNCE : ReplyAction.DEFER;
-            });
+    return action.orElseGet(() ->
+        switch (category) {
+          case IP_BLOCKLISTED -> ReplyAction.PAUSE_SOURCE;
+          case RATE_LIMITED -> ReplyAction.SLOW_DOWN;
+          case SENDER_DNS -> ReplyAction.SWITCH_SOURCE;
+          case GREYLISTED -> ReplyAction.DEFER;
+          case RECIPIENT_UNKNOWN,
+              MAILBOX_FULL,
+              INACTIVE,
+              SPAM_CONTENT,
+              DOMAIN_REPUTATION,
+              AUTHENTICATION,
+              TEMPORARY_SYSTEM,
+              ROUTING_DNS,
+              MESSAGE_TOO_LARGE,
+              PROTOCOL_ERROR,
+              POLICY,
+              TLS_REQUIRED,
+              OTHER,
+              SIGNING_FAILED ->
+              permanent ? ReplyAction.BOUNCE : ReplyAction.DEFER;
+        });
   }
 }

@@ -84,10 +84,9 @@ public final class MxResolver {
   public static Route.ToSite ofHost(ZoneConfig zone, String host) {
     return zone.host()
         .map(_ -> fixed(zone))
-        .orElseGet(
-            () ->
-                Route.ToSite.of(
-                    List.of(new Route.Host(0, host, literal(host))), zone.port(), DomainTls.NONE));
+        .orElseGet(() ->
+            Route.ToSite.of(
+                List.of(new Route.Host(0, host, literal(host))), zone.port(), DomainTls.NONE));
   }
 
   /**
@@ -118,28 +117,26 @@ public final class MxResolver {
     }
     if (!policies) {
       return findByMx(zone, domain)
-          .thenApply(
-              route ->
-                  route instanceof Route.ToSite site ? withTls(site, DomainTls.UNKNOWN) : route);
+          .thenApply(route ->
+              route instanceof Route.ToSite site ? withTls(site, DomainTls.UNKNOWN) : route);
     }
     // Both lookups begin now, so that the second one costs no time.
     CompletableFuture<Optional<StsPolicy>> policy = stsPolicies.apply(domain);
     return findByMx(zone, domain)
-        .thenCompose(
-            route ->
-                route instanceof Route.ToSite site
-                    ? policy.thenCombine(
-                        hasDane(site),
-                        (sts, dane) ->
-                            withTls(
-                                site,
-                                new DomainTls(
-                                    dane,
-                                    allowed(site, sts),
-                                    true,
-                                    dane ? site.tls().names() : Set.of())))
-                    // Without the wait, no window would limit the lookups of policies.
-                    : policy.thenApply(_ -> route));
+        .thenCompose(route ->
+            route instanceof Route.ToSite site
+                ? policy.thenCombine(
+                    hasDane(site),
+                    (sts, dane) ->
+                        withTls(
+                            site,
+                            new DomainTls(
+                                dane,
+                                allowed(site, sts),
+                                true,
+                                dane ? site.tls().names() : Set.of())))
+                // Without the wait, no window would limit the lookups of policies.
+                : policy.thenApply(_ -> route));
   }
 
   private static Route withTls(Route.ToSite site, DomainTls tls) {
@@ -150,12 +147,11 @@ public final class MxResolver {
   private static Optional<Set<String>> allowed(Route.ToSite site, Optional<StsPolicy> policy) {
     return policy
         .filter(sts -> sts.mode() == StsPolicy.Mode.ENFORCE)
-        .map(
-            sts ->
-                site.hosts().stream()
-                    .map(Route.Host::name)
-                    .filter(sts::allows)
-                    .collect(Collectors.toSet()));
+        .map(sts ->
+            site.hosts().stream()
+                .map(Route.Host::name)
+                .filter(sts::allows)
+                .collect(Collectors.toSet()));
   }
 
   /**
@@ -170,13 +166,11 @@ public final class MxResolver {
     }
     List<CompletableFuture<Boolean>> lookups =
         site.hosts().stream()
-            .flatMap(
-                host ->
-                    Stream.of(Type.A, Type.AAAA)
-                        .map(
-                            type ->
-                                dns.lookupOptional(host.name(), type)
-                                    .thenApply(answer -> mayBeSigned(host, answer))))
+            .flatMap(host ->
+                Stream.of(Type.A, Type.AAAA)
+                    .map(type ->
+                        dns.lookupOptional(host.name(), type)
+                            .thenApply(answer -> mayBeSigned(host, answer))))
             .toList();
     return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
         .thenApply(none -> lookups.stream().anyMatch(CompletableFuture::join))
@@ -196,17 +190,16 @@ public final class MxResolver {
 
   private CompletableFuture<Route> findByMx(ZoneConfig zone, String domain) {
     return dns.lookup(domain, Type.MX)
-        .thenCompose(
-            answer ->
-                switch (answer) {
-                  case DnsResolver.Answer.Found found ->
-                      CompletableFuture.completedFuture(ofExchanges(domain, found, zone.port()));
-                  case DnsResolver.Answer.NoData none -> ofAddress(domain, zone.port());
-                  case DnsResolver.Answer.NoName none ->
-                      refused(550, "5.1.2", "Domain " + domain + " does not exist");
-                  case DnsResolver.Answer.Failed failed ->
-                      CompletableFuture.completedFuture(temporaryFailure(domain, failed));
-                });
+        .thenCompose(answer ->
+            switch (answer) {
+              case DnsResolver.Answer.Found found ->
+                  CompletableFuture.completedFuture(ofExchanges(domain, found, zone.port()));
+              case DnsResolver.Answer.NoData none -> ofAddress(domain, zone.port());
+              case DnsResolver.Answer.NoName none ->
+                  refused(550, "5.1.2", "Domain " + domain + " does not exist");
+              case DnsResolver.Answer.Failed failed ->
+                  CompletableFuture.completedFuture(temporaryFailure(domain, failed));
+            });
   }
 
   private Route ofExchanges(String domain, DnsResolver.Answer.Found answer, int port) {

@@ -48,11 +48,10 @@ public final class SourcePool {
       // Connections from an address that is excluded now must close.
       sources.stream()
           .filter(Source::own)
-          .forEach(
-              source -> {
-                source.retired = true;
-                known.remove(key(source));
-              });
+          .forEach(source -> {
+            source.retired = true;
+            known.remove(key(source));
+          });
       ownAddresses = own;
     }
     List<Source> next = new ArrayList<>();
@@ -68,10 +67,8 @@ public final class SourcePool {
     known.values().forEach(source -> source.retired = true);
     sources = List.copyOf(next);
     Map<Source, Double> fresh = new LinkedHashMap<>();
-    sources.forEach(
-        source ->
-            fresh.put(
-                source, (double) source.weight() / plan.owners().getOrDefault(source.text(), 1)));
+    sources.forEach(source ->
+        fresh.put(source, (double) source.weight() / plan.owners().getOrDefault(source.text(), 1)));
     if (!fresh.equals(weights)) {
       weights = fresh;
       shares = new WeightedShares<>();

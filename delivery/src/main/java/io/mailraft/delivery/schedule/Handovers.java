@@ -221,19 +221,16 @@ final class Handovers {
   /** A host that pauses before its greeting would pause for another node, too. */
   private static boolean awaitsGreeting(Site site, long nowNanos) {
     return site.attempts()
-        .anyMatch(
-            step ->
-                step.greeting()
-                    && nowNanos - step.sinceNanos()
-                        < ConnectionAttempt.HANDSHAKE_PATIENCE.toNanos());
+        .anyMatch(step ->
+            step.greeting()
+                && nowNanos - step.sinceNanos() < ConnectionAttempt.HANDSHAKE_PATIENCE.toNanos());
   }
 
   /** Returns false if a slow site could get a test connection above its connection limit. */
   private static boolean mayBeTested(Site site) {
     return site.connected == 0
         || site.siteSources().values().stream()
-            .allMatch(
-                one ->
-                    one.siteLimits.caps().stream().allMatch(SiteLimits.ConnectionCap::isDefault));
+            .allMatch(one ->
+                one.siteLimits.caps().stream().allMatch(SiteLimits.ConnectionCap::isDefault));
   }
 }

@@ -178,16 +178,12 @@ final class SiteRegistry {
   Optional<Site> siteOf(DomainClaims domainClaims) {
     return domainClaims
         .route
-        .map(
-            route -> {
-              Optional<Sender> sender = separate(route, domainClaims.sender());
-              return sites.get(
-                  SiteKey.of(
-                      route,
-                      policy(route, domainClaims.domain(), sender),
-                      Optional.empty(),
-                      sender));
-            })
+        .map(route -> {
+          Optional<Sender> sender = separate(route, domainClaims.sender());
+          return sites.get(
+              SiteKey.of(
+                  route, policy(route, domainClaims.domain(), sender), Optional.empty(), sender));
+        })
         .filter(site -> site.domainClaims().contains(domainClaims));
   }
 
@@ -314,10 +310,9 @@ final class SiteRegistry {
     return charge
         .address
         .filter(_ -> SiteLimits.hasDefaultLimit(plan, binding(siteSource.site(), charge.host)))
-        .map(
-            address ->
-                SiteLimits.defaultLimit(
-                    plan, "[" + address.getHostAddress() + "]:" + plan.config().port()));
+        .map(address ->
+            SiteLimits.defaultLimit(
+                plan, "[" + address.getHostAddress() + "]:" + plan.config().port()));
   }
 
   /**
@@ -812,13 +807,12 @@ final class SiteRegistry {
   private void closeAllBut(Site site, Set<SendPermitQueue.Entry> used) {
     site.permitEntries()
         .values()
-        .removeIf(
-            permitEntry -> {
-              if (used.contains(permitEntry)) {
-                return false;
-              }
-              queues.close(permitEntry);
-              return true;
-            });
+        .removeIf(permitEntry -> {
+          if (used.contains(permitEntry)) {
+            return false;
+          }
+          queues.close(permitEntry);
+          return true;
+        });
   }
 }

@@ -82,12 +82,11 @@ final class SourceBalancer {
     }
     double total = weights.values().stream().mapToDouble(Double::doubleValue).sum();
     return pool.shares().owed(receiver(site), weights).entrySet().stream()
-        .map(
-            each ->
-                new Position(
-                    sites.siteSource(site, each.getKey()),
-                    weights.getOrDefault(each.getKey(), 0.0) / total,
-                    each.getValue()))
+        .map(each ->
+            new Position(
+                sites.siteSource(site, each.getKey()),
+                weights.getOrDefault(each.getKey(), 0.0) / total,
+                each.getValue()))
         .sorted(Comparator.comparingDouble(Position::owed).reversed())
         .toList();
   }
@@ -134,11 +133,10 @@ final class SourceBalancer {
     return positions.stream()
         .filter(one -> fit.contains(one.siteSource()) && one.siteSource().idle().isEmpty())
         // Otherwise it would take the place under the limit that the other source waits for.
-        .filter(
-            one ->
-                positions.stream()
-                    .takeWhile(other -> !other.equals(one))
-                    .noneMatch(other -> waitsUnderSameLimit(other.siteSource(), one.siteSource())))
+        .filter(one ->
+            positions.stream()
+                .takeWhile(other -> !other.equals(one))
+                .noneMatch(other -> waitsUnderSameLimit(other.siteSource(), one.siteSource())))
         .min(
             Comparator.<Position, Boolean>comparing(one -> isSlow(one.siteSource(), nowNanos))
                 .thenComparing(one -> !one.lacksConnections()))
@@ -257,10 +255,7 @@ final class SourceBalancer {
         && siteSource.site().messages() > 1
         && siteSource.site().siteSources().values().stream()
             .filter(other -> other.transactionTime().isMeasured(nowNanos))
-            .anyMatch(
-                other ->
-                    nanos
-                        > SLOW_FACTOR * other.transactionTime().nanos(nowNanos)
-                            + SLOW_MARGIN_NANOS);
+            .anyMatch(other ->
+                nanos > SLOW_FACTOR * other.transactionTime().nanos(nowNanos) + SLOW_MARGIN_NANOS);
   }
 }

@@ -147,10 +147,9 @@ final class SourceHealth {
   /** Ends a pause for a blocklisting by a host with this name. */
   synchronized void endBlocklisting(Predicate<String> hostName) {
     lastPause =
-        lastPause.filter(
-            pause ->
-                pause.cause() != Cause.BLOCKLISTED
-                    || !hostName.test(AttemptRoute.hostName(pause.host())));
+        lastPause.filter(pause ->
+            pause.cause() != Cause.BLOCKLISTED
+                || !hostName.test(AttemptRoute.hostName(pause.host())));
   }
 
   /** Copies a blocklisting from the health of the same source under another site name. */
@@ -173,12 +172,11 @@ final class SourceHealth {
   /** Allows a probe now. If it fails, the outage counts as the same one. */
   synchronized void probeNow(long nowNanos) {
     lastPause =
-        lastPause.map(
-            pause ->
-                pause.cause() == Cause.BLOCKLISTED
-                    ? pause
-                    : new Pause(
-                        pause.cause(), nowNanos, pause.sinceNanos(), pause.reply(), pause.host()));
+        lastPause.map(pause ->
+            pause.cause() == Cause.BLOCKLISTED
+                ? pause
+                : new Pause(
+                    pause.cause(), nowNanos, pause.sinceNanos(), pause.reply(), pause.host()));
   }
 
   /** Called when a host of the site has accepted MAIL. Ends every pause except a blocklisting. */

@@ -69,13 +69,12 @@ public final class SourceHealthCache {
       String site = SitePattern.withoutPort(pause.site());
       String suffix = Site.suffix(pause.domain());
       all.asMap()
-          .forEach(
-              (key, health) -> {
-                if ((key.source().isEmpty() || key.source().equals(pause.source()))
-                    && key.site().endsWith(suffix)) {
-                  health.endBlocklisting(host -> SitePattern.matches(site, host));
-                }
-              });
+          .forEach((key, health) -> {
+            if ((key.source().isEmpty() || key.source().equals(pause.source()))
+                && key.site().endsWith(suffix)) {
+              health.endBlocklisting(host -> SitePattern.matches(site, host));
+            }
+          });
     }
   }
 

@@ -97,9 +97,8 @@ final class TransactionPlanner {
     long now = System.nanoTime();
     List<ActiveClaim> late =
         alive.stream()
-            .filter(
-                claim ->
-                    claim.claim().message().timeLeft(now).filter(Duration::isNegative).isPresent())
+            .filter(claim ->
+                claim.claim().message().timeLeft(now).filter(Duration::isNegative).isPresent())
             .toList();
     outcomes.deferred(late, TOO_LATE, AttemptRoute.NONE);
     alive.removeAll(late);

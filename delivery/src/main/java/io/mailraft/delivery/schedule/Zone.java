@@ -321,9 +321,8 @@ public final class Zone
         openClaims.add(-claims.size());
         throw e;
       }
-      byDomain.forEach(
-          (domain, some) ->
-              resolving.computeIfAbsent(domain, key -> new ArrayList<>()).addAll(some));
+      byDomain.forEach((domain, some) ->
+          resolving.computeIfAbsent(domain, key -> new ArrayList<>()).addAll(some));
       scheduleLookupCheck();
     }
     return () -> {
@@ -490,18 +489,16 @@ public final class Zone
     SuspensionCheck current = suspensions;
     claims.stream()
         .collect(Collectors.groupingBy(claim -> claim.claim().domain()))
-        .forEach(
-            (domain, some) -> {
-              // On another thread, because the caller holds the lock.
-              var _ =
-                  current
-                      .suspendDomain(domain, site)
-                      .whenCompleteAsync(
-                          (_, _) ->
-                              some.forEach(
-                                  claim -> resources.recorder().returned(claim, SUSPENDED)),
-                          resources.loops());
-            });
+        .forEach((domain, some) -> {
+          // On another thread, because the caller holds the lock.
+          var _ =
+              current
+                  .suspendDomain(domain, site)
+                  .whenCompleteAsync(
+                      (_, _) ->
+                          some.forEach(claim -> resources.recorder().returned(claim, SUSPENDED)),
+                      resources.loops());
+        });
   }
 
   /** Replaces the suspensions. Returns the waiting claims that are suspended now. */
@@ -588,14 +585,13 @@ public final class Zone
           AttemptRoute.NONE);
       if (site.connections() == 0) {
         outcomes.deferred(
-            site.takeIf(
-                claim ->
-                    claim
-                        .claim()
-                        .message()
-                        .timeLeft(nowNanos)
-                        .filter(Duration::isNegative)
-                        .isPresent()),
+            site.takeIf(claim ->
+                claim
+                    .claim()
+                    .message()
+                    .timeLeft(nowNanos)
+                    .filter(Duration::isNegative)
+                    .isPresent()),
             TransactionPlanner.TOO_LATE,
             AttemptRoute.NONE);
       }
@@ -738,9 +734,8 @@ public final class Zone
     synchronized (lock) {
       left = Map.copyOf(connections.transactions());
     }
-    left.forEach(
-        (pooled, transaction) ->
-            pooled.connection().execute(() -> transaction.stop(ZoneConnections.STOPPING)));
+    left.forEach((pooled, transaction) ->
+        pooled.connection().execute(() -> transaction.stop(ZoneConnections.STOPPING)));
   }
 
   /** Starts a connection without mail to a host; empty if this node does not serve the zone. */
@@ -960,11 +955,10 @@ public final class Zone
     List<Claim> refused =
         recipients.stream()
             .map(ActiveClaim::claim)
-            .filter(
-                claim ->
-                    recipients.size() == 1
-                        || reply.context().stage() != ReplyContext.Stage.RCPT
-                        || reply.context().recipients().contains(claim.recipient()))
+            .filter(claim ->
+                recipients.size() == 1
+                    || reply.context().stage() != ReplyContext.Stage.RCPT
+                    || reply.context().recipients().contains(claim.recipient()))
             .toList();
     return isAfterRecipient(reply) && refused.stream().map(Claim::domain).distinct().count() > 1
         ? Optional.empty()
@@ -1253,25 +1247,23 @@ public final class Zone
   /** Returns the status of each site, by source. */
   public List<SiteStatus> siteStatuses() {
     List<SiteStatus> statuses = new ArrayList<>();
-    forEachSite(
-        (reader, site) -> {
-          // Recipients on their way to another host after a refusal belong to the same site.
-          if (site.refusedBy().isEmpty()) {
-            reader.addStates(site, statuses);
-          }
-        });
+    forEachSite((reader, site) -> {
+      // Recipients on their way to another host after a refusal belong to the same site.
+      if (site.refusedBy().isEmpty()) {
+        reader.addStates(site, statuses);
+      }
+    });
     return statuses;
   }
 
   /** Returns the present sites, and the last ones that have left memory. */
   public List<SiteReport> siteReports() {
     List<SiteReport> reports = new ArrayList<>();
-    forEachSite(
-        (reader, site) -> {
-          if (site.refusedBy().isEmpty()) {
-            reports.add(reader.report(site));
-          }
-        });
+    forEachSite((reader, site) -> {
+      if (site.refusedBy().isEmpty()) {
+        reports.add(reader.report(site));
+      }
+    });
     synchronized (lock) {
       ZoneStatusReader reader = statusReader();
       sites.forgotten().forEach(hosts -> reports.add(reader.report(hosts)));
@@ -1341,12 +1333,11 @@ public final class Zone
     }
     if (found.isEmpty()) {
       List<ClaimProgress> waiting = new ArrayList<>(1);
-      forEachSite(
-          (reader, site) -> {
-            if (waiting.isEmpty()) {
-              reader.waiting(site, messageId, seq).ifPresent(waiting::add);
-            }
-          });
+      forEachSite((reader, site) -> {
+        if (waiting.isEmpty()) {
+          reader.waiting(site, messageId, seq).ifPresent(waiting::add);
+        }
+      });
       found = waiting.stream().findFirst();
     }
     if (found.isPresent()) {

@@ -201,9 +201,8 @@ final class ZoneConnections {
   /** Returns why a claim cannot wait at a site again; empty if it can. */
   private Optional<SmtpReply> closedReason(Site site) {
     return closedReason()
-        .or(
-            () ->
-                site.route().fits(sites.plan().config()) ? Optional.empty() : Optional.of(CHANGED));
+        .or(() ->
+            site.route().fits(sites.plan().config()) ? Optional.empty() : Optional.of(CHANGED));
   }
 
   /**
@@ -254,10 +253,9 @@ final class ZoneConnections {
     // After each pause, mail tests an unreachable site. Otherwise its outage would never end.
     Optional<String> byAction =
         site.nextZone()
-            .filter(
-                _ ->
-                    !sites.usable(site, nowNanos)
-                        || !sites.plan().receivers().isUnreachable(site.route().mxHosts()));
+            .filter(_ ->
+                !sites.usable(site, nowNanos)
+                    || !sites.plan().receivers().isUnreachable(site.route().mxHosts()));
     Optional<String> overflow = sites.plan().config().pool().overflow();
     boolean exhausted =
         byAction.isEmpty()
@@ -434,19 +432,17 @@ final class ZoneConnections {
     if (silence.isEmpty() || site.connected == 0) {
       return;
     }
-    transactions.forEach(
-        (pooled, transaction) -> {
-          if (pooled.site() == site) {
-            pooled
-                .connection()
-                .execute(
-                    () -> {
-                      if (transaction.awaitsFirstReplyFor(silence.get().isOverdue())) {
-                        transaction.giveWay(silence.get().reason());
-                      }
-                    });
-          }
-        });
+    transactions.forEach((pooled, transaction) -> {
+      if (pooled.site() == site) {
+        pooled
+            .connection()
+            .execute(() -> {
+              if (transaction.awaitsFirstReplyFor(silence.get().isOverdue())) {
+                transaction.giveWay(silence.get().reason());
+              }
+            });
+      }
+    });
   }
 
   /** Ends the transactions of a silent site if other sites wait for the limit of its host. */
@@ -457,12 +453,11 @@ final class ZoneConnections {
         && site.silentSinceNanos
             .filter(since -> nowNanos - since >= patience.toNanos())
             .isPresent()) {
-      transactions.forEach(
-          (pooled, transaction) -> {
-            if (pooled.site() == site && isWantedElsewhere(pooled)) {
-              pooled.connection().execute(() -> transaction.endIfSilent(patience));
-            }
-          });
+      transactions.forEach((pooled, transaction) -> {
+        if (pooled.site() == site && isWantedElsewhere(pooled)) {
+          pooled.connection().execute(() -> transaction.endIfSilent(patience));
+        }
+      });
     }
   }
 
@@ -517,12 +512,11 @@ final class ZoneConnections {
    */
   void endThoseWithoutAddress() {
     DefaultSources sources = resources.connectionContext().sources();
-    transactions.forEach(
-        (pooled, transaction) -> {
-          if (sources.hasLostAddress(pooled.connection().channel())) {
-            pooled.connection().execute(() -> transaction.stop(ADDRESS_LEFT));
-          }
-        });
+    transactions.forEach((pooled, transaction) -> {
+      if (sources.hasLostAddress(pooled.connection().channel())) {
+        pooled.connection().execute(() -> transaction.stop(ADDRESS_LEFT));
+      }
+    });
     for (PooledConnection pooled : scheduler.idle()) {
       SmtpConnection connection = pooled.connection();
       if (sources.hasLostAddress(connection.channel())) {
@@ -823,9 +817,8 @@ final class ZoneConnections {
     pooled.mailRefusal =
         refusal
             .filter(SmtpReply::slows)
-            .filter(
-                reply ->
-                    pooled.connection().classify(reply).scope() != Classification.Scope.SENDER);
+            .filter(reply ->
+                pooled.connection().classify(reply).scope() != Classification.Scope.SENDER);
     if (!pooled.proven && !pooled.gone) {
       pooled.proven = true;
       siteSource.site().proven++;

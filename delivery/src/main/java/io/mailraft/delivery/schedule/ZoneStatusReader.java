@@ -109,12 +109,9 @@ final class ZoneStatusReader {
     List<SiteStatus> states = new ArrayList<>();
     site.ifPresent(one -> addStates(one, states));
     return new DomainStatus(
-        domainClaims.flatMap(
-            one ->
-                one.limit.map(
-                    claims ->
-                        new DomainStatus.LimitCause(
-                            claims, AttemptTimer.instant(one.limitedNanos)))),
+        domainClaims.flatMap(one ->
+            one.limit.map(claims ->
+                new DomainStatus.LimitCause(claims, AttemptTimer.instant(one.limitedNanos)))),
         domainClaims.map(DomainClaims::held).orElse(0),
         states,
         zoneHeld,
@@ -183,11 +180,10 @@ final class ZoneStatusReader {
     Site site = siteSource.site();
     return site.key()
         .domain()
-        .filter(
-            _ ->
-                plan.receivers()
-                    .pauses(siteSource.source().text(), site.route().hostNames(), Optional.empty())
-                    .isEmpty());
+        .filter(_ ->
+            plan.receivers()
+                .pauses(siteSource.source().text(), site.route().hostNames(), Optional.empty())
+                .isEmpty());
   }
 
   private static Optional<SendPermitQueue.Entry> blocked(Site site, SiteSource siteSource) {
@@ -252,14 +248,13 @@ final class ZoneStatusReader {
                     ready ? Optional.empty() : Optional.of(phase)));
       }
     }
-    return progress.orElseGet(
-        () ->
-            new ClaimProgress(
-                ClaimProgress.Step.WAITING,
-                turn(site),
-                "",
-                "",
-                AttemptTimer.instant(activeClaim.sinceNanos())));
+    return progress.orElseGet(() ->
+        new ClaimProgress(
+            ClaimProgress.Step.WAITING,
+            turn(site),
+            "",
+            "",
+            AttemptTimer.instant(activeClaim.sinceNanos())));
   }
 
   /** Returns what the claims that wait at a site wait for. */

@@ -497,12 +497,11 @@ public final class ConnectionAttempt {
     List<CompletableFuture<HostAddressResolver.Result>> lookups =
         hosts.stream()
             .filter(host -> host.preference() == preference)
-            .map(
-                host ->
-                    context
-                        .resolver()
-                        .findOptional(host, site, source, ipv6)
-                        .exceptionally(e -> lookupFailed(host, e)))
+            .map(host ->
+                context
+                    .resolver()
+                    .findOptional(host, site, source, ipv6)
+                    .exceptionally(e -> lookupFailed(host, e)))
             .toList();
     var _ =
         CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
@@ -549,56 +548,52 @@ public final class ConnectionAttempt {
 
   /** Ends the attempt without a result about the site. Returns at once. */
   public void giveWay() {
-    loop.execute(
-        () -> {
-          if (!over) {
-            gaveWay = true;
-            hosts.clear();
-            untried.clear();
-            slowHosts.clear();
-            tlsFailures.clear();
-            SmtpReply reply = silence();
-            Reason why = new Reason(reply, progress.host());
-            reason = Optional.of(why);
-            if (channel.isPresent()) {
-              interrupt(reply);
-            } else {
-              connectFailed(Failure.ABANDONED, why);
-            }
-          }
-        });
+    loop.execute(() -> {
+      if (!over) {
+        gaveWay = true;
+        hosts.clear();
+        untried.clear();
+        slowHosts.clear();
+        tlsFailures.clear();
+        SmtpReply reply = silence();
+        Reason why = new Reason(reply, progress.host());
+        reason = Optional.of(why);
+        if (channel.isPresent()) {
+          interrupt(reply);
+        } else {
+          connectFailed(Failure.ABANDONED, why);
+        }
+      }
+    });
   }
 
   /** Ends the attempt without a result about the site, if its address has left the machine. */
   public void endIfAddressHasLeft() {
-    loop.execute(
-        () -> {
-          if (channel.filter(context.sources()::hasLostAddress).isPresent()) {
-            giveWay();
-          }
-        });
+    loop.execute(() -> {
+      if (channel.filter(context.sources()::hasLostAddress).isPresent()) {
+        giveWay();
+      }
+    });
   }
 
   /** Continues with the next address. Returns at once. */
   public void timeOut() {
-    loop.execute(
-        () -> {
-          if (!over) {
-            interrupt(silence());
-          }
-        });
+    loop.execute(() -> {
+      if (!over) {
+        interrupt(silence());
+      }
+    });
   }
 
   /** Continues with the next address if a host has exceeded {@link #HANDSHAKE_PATIENCE}. */
   public void endIfSilent() {
     Progress step = progress;
     if (System.nanoTime() - step.sinceNanos() >= HANDSHAKE_PATIENCE.toNanos()) {
-      loop.execute(
-          () -> {
-            if (!over && step.equals(progress) && (!site.fixed() || hasOtherAddress())) {
-              interrupt(silence());
-            }
-          });
+      loop.execute(() -> {
+        if (!over && step.equals(progress) && (!site.fixed() || hasOtherAddress())) {
+          interrupt(silence());
+        }
+      });
     }
   }
 
@@ -611,10 +606,9 @@ public final class ConnectionAttempt {
   /** Closes the connection that is being opened. The attempt continues with the next address. */
   private void interrupt(SmtpReply reply) {
     connection.ifPresent(one -> one.lose(reply, true));
-    channel.ifPresent(
-        opened -> {
-          var _ = opened.close();
-        });
+    channel.ifPresent(opened -> {
+      var _ = opened.close();
+    });
   }
 
   private static HostAddressResolver.Result lookupFailed(Route.Host host, Throwable thrown) {
@@ -799,24 +793,23 @@ public final class ConnectionAttempt {
     ChannelFuture connecting = open(bootstrap, remote, Duration.ofMillis(timeoutMillis));
     String name = hostName;
     channel = Optional.of(connecting.channel());
-    connecting.addListener(
-        done -> {
-          if (done.isSuccess() && delayed && !useHost(name, remote)) {
+    connecting.addListener(done -> {
+      if (done.isSuccess() && delayed && !useHost(name, remote)) {
 
-            var _ = connecting.channel().close();
-            onLimitReached(remote, name);
-          } else if (done.isSuccess()) {
-            startHandshake(connecting.channel(), decoder, remote, name, tlsFailure, begunNanos);
-          } else if (mayFallBack && !gaveWay && done.cause() instanceof ConnectTimeoutException) {
-            context.failures().markSlow(source, remote, siteName);
-            recordReason(refusal(remote, name, done.cause()), false, text(remote, name));
-            slowHosts.add(new SlowHost(remote.getAddress(), name, policy, login));
-            nextAddress();
-          } else {
-            // If no channel was created, Netty calls this listener on another thread.
-            loop.execute(() -> onTcpConnectFailed(remote, name, done.cause()));
-          }
-        });
+        var _ = connecting.channel().close();
+        onLimitReached(remote, name);
+      } else if (done.isSuccess()) {
+        startHandshake(connecting.channel(), decoder, remote, name, tlsFailure, begunNanos);
+      } else if (mayFallBack && !gaveWay && done.cause() instanceof ConnectTimeoutException) {
+        context.failures().markSlow(source, remote, siteName);
+        recordReason(refusal(remote, name, done.cause()), false, text(remote, name));
+        slowHosts.add(new SlowHost(remote.getAddress(), name, policy, login));
+        nextAddress();
+      } else {
+        // If no channel was created, Netty calls this listener on another thread.
+        loop.execute(() -> onTcpConnectFailed(remote, name, done.cause()));
+      }
+    });
   }
 
   private ChannelFuture open(Bootstrap bootstrap, InetSocketAddress remote, Duration timeout) {

@@ -152,12 +152,11 @@ final class ContentWriter {
       state = State.DRAINING;
       connection.deadline(connection.settings().get(ReceiverKey.DATA_BLOCK_TIMEOUT));
       write(new DefaultSmtpContent(slice))
-          .addListener(
-              left -> {
-                if (left.isSuccess()) {
-                  end(LastSmtpContent.EMPTY_LAST_CONTENT);
-                }
-              });
+          .addListener(left -> {
+            if (left.isSuccess()) {
+              end(LastSmtpContent.EMPTY_LAST_CONTENT);
+            }
+          });
     }
     return false;
   }
@@ -185,12 +184,11 @@ final class ContentWriter {
   private ChannelFuture write(SmtpContent content) {
     return channel
         .writeAndFlush(content)
-        .addListener(
-            done -> {
-              if (!done.isSuccess()) {
-                channel.pipeline().fireExceptionCaught(done.cause());
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            channel.pipeline().fireExceptionCaught(done.cause());
+          }
+        });
   }
 
   private void checkLeaseLater(ChannelFuture dot) {

@@ -56,13 +56,12 @@ sealed interface HostSecurity {
       return (site.fixed()
               ? ofNextHop(host).thenCompose(this::withCertificate)
               : ofMx(host, addresses))
-          .exceptionally(
-              e -> {
-                LOG.error("lookup of the TLS policy failed host={}", host.name(), e);
-                return new Unusable(
-                    SmtpReply.of(
-                        451, "4.3.0", "Cannot determine the TLS policy for host " + host.name()));
-              });
+          .exceptionally(e -> {
+            LOG.error("lookup of the TLS policy failed host={}", host.name(), e);
+            return new Unusable(
+                SmtpReply.of(
+                    451, "4.3.0", "Cannot determine the TLS policy for host " + host.name()));
+          });
     }
 
     private CompletableFuture<HostSecurity> ofMx(
@@ -75,43 +74,39 @@ sealed interface HostSecurity {
               site.port(),
               addresses.canonical(),
               addresses.authenticated())
-          .thenApply(
-              found ->
-                  switch (found) {
-                    case TlsPolicyResolver.Result.Usable(TlsPolicy policy) ->
-                        new Usable(policy, Optional.empty());
-                    case TlsPolicyResolver.Result.Unusable(SmtpReply reply) -> new Unusable(reply);
-                  });
+          .thenApply(found ->
+              switch (found) {
+                case TlsPolicyResolver.Result.Usable(TlsPolicy policy) ->
+                    new Usable(policy, Optional.empty());
+                case TlsPolicyResolver.Result.Unusable(SmtpReply reply) -> new Unusable(reply);
+              });
     }
 
     private CompletableFuture<HostSecurity> withToken(TlsPolicy policy, ZoneSecurity.Login login) {
       return secrets
           .accessToken(login)
-          .handle(
-              (token, failure) ->
-                  failure == null
-                      ? new Usable(
-                          policy,
-                          Optional.of(
-                              new SmtpLogin(
-                                  login.user(), token, true, () -> secrets.onTokenRefused(login))))
-                      : new Unusable(
-                          SmtpReply.of(
-                              451,
-                              "4.7.8",
-                              "No access token for the login at %s: %s"
-                                  .formatted(
-                                      site.siteName(), Failures.unwrap(failure).getMessage()))));
+          .handle((token, failure) ->
+              failure == null
+                  ? new Usable(
+                      policy,
+                      Optional.of(
+                          new SmtpLogin(
+                              login.user(), token, true, () -> secrets.onTokenRefused(login))))
+                  : new Unusable(
+                      SmtpReply.of(
+                          451,
+                          "4.7.8",
+                          "No access token for the login at %s: %s"
+                              .formatted(site.siteName(), Failures.unwrap(failure).getMessage()))));
     }
 
     private CompletableFuture<Optional<String>> read(String secret) {
       return secrets
           .read(secret)
-          .exceptionally(
-              e -> {
-                LOG.error("cannot read secret name={}", secret, e);
-                return Optional.empty();
-              });
+          .exceptionally(e -> {
+            LOG.error("cannot read secret name={}", secret, e);
+            return Optional.empty();
+          });
     }
 
     private CompletableFuture<HostSecurity> withCertificate(HostSecurity found) {
@@ -120,24 +115,23 @@ sealed interface HostSecurity {
         return CompletableFuture.completedFuture(found);
       }
       return read(secret.get())
-          .thenApply(
-              pem -> {
-                try {
-                  ClientCertificate certificate =
-                      ClientCertificate.parse(
-                          pem.orElseThrow(() -> new IllegalArgumentException("it is missing")));
-                  // The wall clock, because certificates have dates.
-                  certificate.checkValidity(Instant.now());
-                  return new Usable(usable.policy(), usable.login(), Optional.of(certificate));
-                } catch (IllegalArgumentException e) {
-                  return new Unusable(
-                      SmtpReply.of(
-                          451,
-                          "4.3.5",
-                          "Cannot use the client certificate in secret %s: %s"
-                              .formatted(secret.get(), e.getMessage())));
-                }
-              });
+          .thenApply(pem -> {
+            try {
+              ClientCertificate certificate =
+                  ClientCertificate.parse(
+                      pem.orElseThrow(() -> new IllegalArgumentException("it is missing")));
+              // The wall clock, because certificates have dates.
+              certificate.checkValidity(Instant.now());
+              return new Usable(usable.policy(), usable.login(), Optional.of(certificate));
+            } catch (IllegalArgumentException e) {
+              return new Unusable(
+                  SmtpReply.of(
+                      451,
+                      "4.3.5",
+                      "Cannot use the client certificate in secret %s: %s"
+                          .formatted(secret.get(), e.getMessage())));
+            }
+          });
     }
 
     private CompletableFuture<HostSecurity> ofNextHop(Route.Host host) {
@@ -152,17 +146,16 @@ sealed interface HostSecurity {
         return withToken(policy, login.get());
       }
       return read(secret)
-          .thenApply(
-              password ->
-                  password.isPresent()
-                      ? new Usable(
-                          policy, Optional.of(new SmtpLogin(user, password.get(), false, () -> {})))
-                      : new Unusable(
-                          SmtpReply.of(
-                              451,
-                              "4.3.5",
-                              "Secret %s for the login at %s is missing or cannot be read"
-                                  .formatted(secret, site.key()))));
+          .thenApply(password ->
+              password.isPresent()
+                  ? new Usable(
+                      policy, Optional.of(new SmtpLogin(user, password.get(), false, () -> {})))
+                  : new Unusable(
+                      SmtpReply.of(
+                          451,
+                          "4.3.5",
+                          "Secret %s for the login at %s is missing or cannot be read"
+                              .formatted(secret, site.key()))));
     }
   }
 }

@@ -74,11 +74,10 @@ public final class ReceivedHeader {
       text.append('>');
     }
     text.append(";\r\n\t").append(now()).append("\r\n");
-    identifier.ifPresent(
-        id ->
-            text.append(ReturnPaths.IDENTIFIER_FIELD + ": ")
-                .append(id.replace(" ", "\r\n "))
-                .append("\r\n"));
+    identifier.ifPresent(id ->
+        text.append(ReturnPaths.IDENTIFIER_FIELD + ": ")
+            .append(id.replace(" ", "\r\n "))
+            .append("\r\n"));
     return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 

@@ -333,14 +333,13 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   /** Runs a task on the event loop. If the task throws, the connection and its transaction end. */
   public void execute(Runnable task) {
     loop()
-        .execute(
-            () -> {
-              try {
-                task.run();
-              } catch (RuntimeException e) {
-                internalError(e);
-              }
-            });
+        .execute(() -> {
+          try {
+            task.run();
+          } catch (RuntimeException e) {
+            internalError(e);
+          }
+        });
   }
 
   private void internalError(RuntimeException e) {
@@ -446,9 +445,8 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
           proxy
               .get()
               .check()
-              .thenAccept(
-                  failure ->
-                      execute(() -> failure.ifPresentOrElse(this::onProxyFailed, blameHost)));
+              .thenAccept(failure ->
+                  execute(() -> failure.ifPresentOrElse(this::onProxyFailed, blameHost)));
     }
   }
 

@@ -276,9 +276,8 @@ public final class SmtpTransaction<R extends Recipient>
   /** Returns whether the transaction contains a claim. */
   public boolean isFor(String messageId, int seq) {
     return recipients.stream()
-        .anyMatch(
-            recipient ->
-                recipient.claim().messageId().equals(messageId) && recipient.claim().seq() == seq);
+        .anyMatch(recipient ->
+            recipient.claim().messageId().equals(messageId) && recipient.claim().seq() == seq);
   }
 
   /**
@@ -286,18 +285,16 @@ public final class SmtpTransaction<R extends Recipient>
    */
   public Optional<ClaimProgress> phase(String messageId, int seq) {
     return withoutOutcome().stream()
-        .filter(
-            recipient ->
-                recipient.claim().messageId().equals(messageId) && recipient.claim().seq() == seq)
+        .filter(recipient ->
+            recipient.claim().messageId().equals(messageId) && recipient.claim().seq() == seq)
         .findFirst()
-        .map(
-            recipient ->
-                new ClaimProgress(
-                    step(),
-                    awaits() + recipient.refusalText(),
-                    connection.route().source(),
-                    connection.route().host(),
-                    AttemptTimer.instant(connection.awaitsSinceNanos())));
+        .map(recipient ->
+            new ClaimProgress(
+                step(),
+                awaits() + recipient.refusalText(),
+                connection.route().source(),
+                connection.route().host(),
+                AttemptTimer.instant(connection.awaitsSinceNanos())));
   }
 
   private ClaimProgress.Step step() {

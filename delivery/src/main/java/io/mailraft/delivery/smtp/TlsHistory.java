@@ -39,9 +39,8 @@ public final class TlsHistory {
   private final Cache<Attempted, SmtpReply> failures =
       Caffeine.newBuilder()
           .maximumWeight(FAILURES_BYTES_MAX)
-          .weigher(
-              (Attempted key, SmtpReply reason) ->
-                  FAILURE_BYTES + key.check().recordBytes() + reason.heapBytes())
+          .weigher((Attempted key, SmtpReply reason) ->
+              FAILURE_BYTES + key.check().recordBytes() + reason.heapBytes())
           .expireAfterWrite(FAILURE_KEPT)
           .build();
   private final Cache<InetSocketAddress, Boolean> supporting = cache();

@@ -38,9 +38,8 @@ public record DomainTls(
         + (dane ? " with DANE" : "")
         + (names.isEmpty() ? "" : " for " + String.join(",", names))
         + stsHosts
-            .map(
-                hosts ->
-                    " with MTA-STS for " + (hosts.isEmpty() ? "no host" : String.join(",", hosts)))
+            .map(hosts ->
+                " with MTA-STS for " + (hosts.isEmpty() ? "no host" : String.join(",", hosts)))
             .orElse("");
   }
 }

@@ -92,15 +92,14 @@ public final class StsPolicies implements AutoCloseable {
   public CompletableFuture<Optional<StsPolicy>> of(String domain) {
     return policies
         .get(AsciiCase.lower(domain))
-        .exceptionally(
-            e -> {
-              if (closed) {
-                LOG.debug("MTA-STS lookup cancelled domain={}", domain, e);
-              } else {
-                LOG.error("MTA-STS lookup failed domain={}", domain, e);
-              }
-              return Optional.empty();
-            });
+        .exceptionally(e -> {
+          if (closed) {
+            LOG.debug("MTA-STS lookup cancelled domain={}", domain, e);
+          } else {
+            LOG.error("MTA-STS lookup failed domain={}", domain, e);
+          }
+          return Optional.empty();
+        });
   }
 
   private CompletableFuture<Optional<StsPolicy>> find(String domain) {

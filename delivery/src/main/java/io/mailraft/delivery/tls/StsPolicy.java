@@ -110,11 +110,10 @@ public record StsPolicy(Mode mode, Duration maxAge, List<String> mxPatterns) {
     String name = name(host);
     String parent = name.substring(name.indexOf('.') + 1);
     return mxPatterns.stream()
-        .anyMatch(
-            pattern ->
-                pattern.startsWith("*.")
-                    ? name.indexOf('.') > 0 && pattern.substring(2).equals(parent)
-                    : pattern.equals(name));
+        .anyMatch(pattern ->
+            pattern.startsWith("*.")
+                ? name.indexOf('.') > 0 && pattern.substring(2).equals(parent)
+                : pattern.equals(name));
   }
 
   /**

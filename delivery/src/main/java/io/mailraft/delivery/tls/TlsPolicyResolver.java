@@ -66,17 +66,16 @@ public final class TlsPolicyResolver {
       return CompletableFuture.completedFuture(withoutDane(level, domain, host));
     }
     return tlsa(host, port, canonical, authenticated)
-        .thenApply(
-            tlsa ->
-                switch (tlsa.answer()) {
-                  case DnsResolver.Answer.Found found when found.authenticated() ->
-                      withDane(level, domain, host, tlsa.name(), found.records());
-                  case DnsResolver.Answer.Failed(String detail) ->
-                      new Result.Unusable(
-                          SmtpReply.of(
-                              451, "4.7.5", LOOKUP_FAILED + " of host " + host + ": " + detail));
-                  default -> withoutDane(level, domain, host);
-                });
+        .thenApply(tlsa ->
+            switch (tlsa.answer()) {
+              case DnsResolver.Answer.Found found when found.authenticated() ->
+                  withDane(level, domain, host, tlsa.name(), found.records());
+              case DnsResolver.Answer.Failed(String detail) ->
+                  new Result.Unusable(
+                      SmtpReply.of(
+                          451, "4.7.5", LOOKUP_FAILED + " of host " + host + ": " + detail));
+              default -> withoutDane(level, domain, host);
+            });
   }
 
   private static CompletableFuture<Result> usable(TlsPolicy policy) {
@@ -99,27 +98,24 @@ public final class TlsPolicyResolver {
     boolean alias = !AsciiCase.equal(canonical, host);
     if (authenticated) {
       return tlsa(canonical, port)
-          .thenCompose(
-              tlsa ->
-                  alias && isAbsent(tlsa.answer())
-                      ? tlsa(host, port)
-                      : CompletableFuture.completedFuture(tlsa));
+          .thenCompose(tlsa ->
+              alias && isAbsent(tlsa.answer())
+                  ? tlsa(host, port)
+                  : CompletableFuture.completedFuture(tlsa));
     }
     if (!alias) {
       return CompletableFuture.completedFuture(new Tlsa(host, new DnsResolver.Answer.NoData()));
     }
     return dns.lookup(host, Type.CNAME)
-        .thenCompose(
-            cname ->
-                switch (cname) {
-                  case DnsResolver.Answer.Found found when found.authenticated() ->
-                      tlsa(host, port);
-                  case DnsResolver.Answer.Failed failed ->
-                      CompletableFuture.completedFuture(new Tlsa(host, failed));
-                  default ->
-                      CompletableFuture.completedFuture(
-                          new Tlsa(host, new DnsResolver.Answer.NoData()));
-                });
+        .thenCompose(cname ->
+            switch (cname) {
+              case DnsResolver.Answer.Found found when found.authenticated() -> tlsa(host, port);
+              case DnsResolver.Answer.Failed failed ->
+                  CompletableFuture.completedFuture(new Tlsa(host, failed));
+              default ->
+                  CompletableFuture.completedFuture(
+                      new Tlsa(host, new DnsResolver.Answer.NoData()));
+            });
   }
 
   private static boolean isAbsent(DnsResolver.Answer answer) {
@@ -139,13 +135,12 @@ public final class TlsPolicyResolver {
             records.stream()
                 .filter(TLSARecord.class::isInstance)
                 .map(TLSARecord.class::cast)
-                .map(
-                    record ->
-                        new TlsaData(
-                            record.getCertificateUsage(),
-                            record.getSelector(),
-                            record.getMatchingType(),
-                            record.getCertificateAssociationData()))
+                .map(record ->
+                    new TlsaData(
+                        record.getCertificateUsage(),
+                        record.getSelector(),
+                        record.getMatchingType(),
+                        record.getCertificateAssociationData()))
                 .toList());
     if (!usable.isEmpty()) {
       return new Result.Usable(
@@ -186,14 +181,13 @@ public final class TlsPolicyResolver {
     TlsPolicy policy = configured(level, security.certificateName().orElse(host));
     return security
         .certificateSha256()
-        .map(
-            fingerprint ->
-                new TlsPolicy(
-                    TlsPolicy.Use.ALWAYS,
-                    new CertificateCheck.ByTlsa(
-                        security.certificateName().orElse(host),
-                        List.of(TlsaData.fingerprint(fingerprint))),
-                    "certificateSha256"))
+        .map(fingerprint ->
+            new TlsPolicy(
+                TlsPolicy.Use.ALWAYS,
+                new CertificateCheck.ByTlsa(
+                    security.certificateName().orElse(host),
+                    List.of(TlsaData.fingerprint(fingerprint))),
+                "certificateSha256"))
         .orElse(policy);
   }
 

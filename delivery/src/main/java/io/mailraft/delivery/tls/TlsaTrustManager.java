@@ -100,11 +100,9 @@ final class TlsaTrustManager extends ServerTrustManager {
     List<String> found = CertificateNames.of(certificate);
     boolean valid =
         Stream.concat(Stream.of(check.name()), check.domainNames().stream())
-            .anyMatch(
-                name ->
-                    found.stream()
-                        .anyMatch(
-                            pattern -> CertificateNames.matches(pattern, AsciiCase.lower(name))));
+            .anyMatch(name ->
+                found.stream()
+                    .anyMatch(pattern -> CertificateNames.matches(pattern, AsciiCase.lower(name))));
     if (!valid) {
       domainCertificates.add(check.host());
       throw new CertificateException(

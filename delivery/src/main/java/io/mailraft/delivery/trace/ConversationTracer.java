@@ -109,11 +109,10 @@ public final class ConversationTracer {
       if (known == null || !known.follows(trace)) {
         trace
             .begin(text(hostName, remote), source)
-            .ifPresent(
-                conversation -> {
-                  conversation.add(Direction.INFO, state);
-                  handler(channel, reader).add(conversation);
-                });
+            .ifPresent(conversation -> {
+              conversation.add(Direction.INFO, state);
+              handler(channel, reader).add(conversation);
+            });
       }
     }
   }
@@ -141,11 +140,10 @@ public final class ConversationTracer {
   public void onConnectFailed(String hostName, InetSocketAddress remote, String reason) {
     if (!traces.isEmpty()) {
       of(hostName, remote)
-          .forEach(
-              trace ->
-                  trace
-                      .begin(text(hostName, remote), "")
-                      .ifPresent(conversation -> conversation.end(reason)));
+          .forEach(trace ->
+              trace
+                  .begin(text(hostName, remote), "")
+                  .ifPresent(conversation -> conversation.end(reason)));
     }
   }
 

@@ -41,21 +41,20 @@ final class SystemResolverTest {
   private static DatagramSocket answering(ToIntFunction<Message> code) throws IOException {
     DatagramSocket socket = new DatagramSocket(0, InetAddress.ofLiteral("127.0.0.1"));
     Thread.startVirtualThread(
-        new FutureTask<Void>(
-            () -> {
-              while (true) {
-                DatagramPacket packet = new DatagramPacket(new byte[512], 512);
-                socket.receive(packet);
-                Message message = new Message(packet.getData());
-                message.getHeader().setRcode(code.applyAsInt(message));
-                message.getHeader().setFlag(Flags.QR);
-                message.addRecord(
-                    new NSRecord(Name.root, DClass.IN, 60, Name.fromString("ns.example.")),
-                    Section.AUTHORITY);
-                packet.setData(message.toWire());
-                socket.send(packet);
-              }
-            }));
+        new FutureTask<Void>(() -> {
+          while (true) {
+            DatagramPacket packet = new DatagramPacket(new byte[512], 512);
+            socket.receive(packet);
+            Message message = new Message(packet.getData());
+            message.getHeader().setRcode(code.applyAsInt(message));
+            message.getHeader().setFlag(Flags.QR);
+            message.addRecord(
+                new NSRecord(Name.root, DClass.IN, 60, Name.fromString("ns.example.")),
+                Section.AUTHORITY);
+            packet.setData(message.toWire());
+            socket.send(packet);
+          }
+        }));
     return socket;
   }
 

@@ -43,9 +43,8 @@ class BackOffTest {
         "pause of the site",
         () ->
             rig.engine.sites("default").stream()
-                .anyMatch(
-                    site ->
-                        site.phase() instanceof SiteStatus.BackingOff pause && pauses.add(pause)));
+                .anyMatch(site ->
+                    site.phase() instanceof SiteStatus.BackingOff pause && pauses.add(pause)));
     return pauses.getFirst();
   }
 
@@ -154,11 +153,10 @@ class BackOffTest {
       }
       Await.until(Rig.TIMEOUT, "deferrals", () -> rig.outcomes.size() > 3);
       assertThat(stop(rig, 60))
-          .allSatisfy(
-              deferred -> {
-                assertThat(deferred.source()).isEqualTo(pool ? A : "127.0.0.1");
-                assertThat(deferred.host()).contains("[127.0.0.1]");
-              });
+          .allSatisfy(deferred -> {
+            assertThat(deferred.source()).isEqualTo(pool ? A : "127.0.0.1");
+            assertThat(deferred.host()).contains("[127.0.0.1]");
+          });
       assertThat(sink.connections()).isLessThan(60);
     }
   }

@@ -42,13 +42,12 @@ class BlocklistedSourceTest {
   private SmtpSink sink(SinkScript script) throws Exception {
     return SmtpSink.start(
         SmtpSink.Options.of(received::add)
-            .withScript(
-                point -> {
-                  if (point.stage() == SessionStage.EHLO) {
-                    names.put(point.connection(), point.argument());
-                  }
-                  return script.at(point);
-                }));
+            .withScript(point -> {
+              if (point.stage() == SessionStage.EHLO) {
+                names.put(point.connection(), point.argument());
+              }
+              return script.at(point);
+            }));
   }
 
   /**

@@ -215,13 +215,12 @@ class ConnectionLimitTest {
                 .connections(20)
                 .feeder(feeder)
                 .throttles(Rig.connections("d0.example", 12, Scope.CLUSTER))
-                .shares(
-                    (counter, limit) -> {
-                      synchronized (asked) {
-                        asked.add(counter + " " + limit);
-                      }
-                      return part.get();
-                    })
+                .shares((counter, limit) -> {
+                  synchronized (asked) {
+                    asked.add(counter + " " + limit);
+                  }
+                  return part.get();
+                })
                 .start()) {
       hosts(dns, 1);
       for (int i = 0; i < 900; i++) {

@@ -190,11 +190,10 @@ class HostLimitTest {
             SinkAction.replyThenClose("250 2.0.0 Taken"),
             SinkAction.replyThenClose("250 2.0.0 Taken\n421 4.4.2 Closing"))) {
       received.clear();
-      burst(
-          point ->
-              point.stage() == SessionStage.DOT && point.transaction() == LIMIT
-                  ? action
-                  : SinkAction.PROCEED);
+      burst(point ->
+          point.stage() == SessionStage.DOT && point.transaction() == LIMIT
+              ? action
+              : SinkAction.PROCEED);
     }
   }
 

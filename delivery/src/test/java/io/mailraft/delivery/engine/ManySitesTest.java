@@ -77,13 +77,12 @@ class ManySitesTest {
     CountDownLatch begun = new CountDownLatch(1);
     Thread scrape =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  long start = System.nanoTime();
-                  begun.countDown();
-                  var _ = rig.engine.sites("default");
-                  scrapeNanos.set(System.nanoTime() - start);
-                });
+            .start(() -> {
+              long start = System.nanoTime();
+              begun.countDown();
+              var _ = rig.engine.sites("default");
+              scrapeNanos.set(System.nanoTime() - start);
+            });
     begun.await();
     long longest = 0;
     while (scrape.isAlive()) {

@@ -129,11 +129,10 @@ class PoolTest {
   private void assertShares(int messages) {
     Map<String, Integer> sent = bySource();
     Map.of(A, 3, B, 2, C, 1)
-        .forEach(
-            (source, weight) ->
-                assertThat(sent.getOrDefault(source, 0))
-                    .as("%s of %s", source, sent)
-                    .isCloseTo(messages * weight / 6, withinPercentage(10)));
+        .forEach((source, weight) ->
+            assertThat(sent.getOrDefault(source, 0))
+                .as("%s of %s", source, sent)
+                .isCloseTo(messages * weight / 6, withinPercentage(10)));
   }
 
   /** Returns a script under which each final dot is answered after a time. */
@@ -232,11 +231,10 @@ class PoolTest {
     @Override
     public void await(List<String> counters, int sends, Runnable room) {
       CompletableFuture.delayedExecutor(30, TimeUnit.MILLISECONDS)
-          .execute(
-              () -> {
-                left.set(2);
-                room.run();
-              });
+          .execute(() -> {
+            left.set(2);
+            room.run();
+          });
     }
 
     @Override
@@ -286,11 +284,10 @@ class PoolTest {
       }
       rig.engine.offer(claims);
       rig.await(claims.size());
-      received.forEach(
-          message ->
-              sources
-                  .computeIfAbsent(message.mailFrom(), sender -> new HashSet<>())
-                  .add(peer(message)));
+      received.forEach(message ->
+          sources
+              .computeIfAbsent(message.mailFrom(), sender -> new HashSet<>())
+              .add(peer(message)));
       assertThat(sources).hasSize(30).allSatisfy((sender, used) -> assertThat(used).hasSize(1));
       assertThat(bySource()).hasSize(3);
       // When a source is removed, only its own keys move to other sources.

@@ -27,13 +27,12 @@ class ProbeTest {
     try (SmtpSink sink =
             SmtpSink.start(
                 SmtpSink.Options.of(received -> {})
-                    .withScript(
-                        point -> {
-                          stages.add(point.stage());
-                          return point.stage() == SessionStage.RCPT
-                              ? SinkAction.reply(reply)
-                              : SinkAction.PROCEED;
-                        }));
+                    .withScript(point -> {
+                      stages.add(point.stage());
+                      return point.stage() == SessionStage.RCPT
+                          ? SinkAction.reply(reply)
+                          : SinkAction.PROCEED;
+                    }));
         Rig rig = Rig.to(sink.port()).start()) {
       Claim probe = Claim.probe(1, 7, "default", "to.example", "rcpt@to.example", rig.metadata(""));
       Outcome result = rig.deliver(List.of(probe)).getFirst();

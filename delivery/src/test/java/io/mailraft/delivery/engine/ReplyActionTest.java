@@ -32,13 +32,12 @@ class ReplyActionTest {
   private SmtpSink sink(SinkScript script) throws Exception {
     return SmtpSink.start(
         SmtpSink.Options.of(received::add)
-            .withScript(
-                point -> {
-                  if (point.stage() == SessionStage.EHLO) {
-                    names.put(point.connection(), point.argument());
-                  }
-                  return script.at(point);
-                }));
+            .withScript(point -> {
+              if (point.stage() == SessionStage.EHLO) {
+                names.put(point.connection(), point.argument());
+              }
+              return script.at(point);
+            }));
   }
 
   /** Refuses mail from source A. */
@@ -130,11 +129,10 @@ class ReplyActionTest {
   void a_permanent_refusal_because_of_a_rate_is_deferred_and_reduces_the_connections()
       throws Exception {
     try (SmtpSink sink =
-            sink(
-                point ->
-                    point.argument().startsWith("last")
-                        ? SinkAction.reply("550 Sender frequency limited")
-                        : SinkAction.PROCEED);
+            sink(point ->
+                point.argument().startsWith("last")
+                    ? SinkAction.reply("550 Sender frequency limited")
+                    : SinkAction.PROCEED);
         Rig rig = Rig.to(sink.port()).connections(8).start()) {
       for (int i = 0; i < 50; i++) {
         rig.engine.offer(rig.message("a" + i + "@to.example"));

@@ -59,11 +59,10 @@ final class ReturnPathsTest {
     }
     assertThat(messages)
         .hasSize(2)
-        .allSatisfy(
-            message ->
-                assertThat(new String(message.content(), StandardCharsets.UTF_8))
-                    .containsOnlyOnce(
-                        "X-Mailraft-Delivery: id-" + message.recipients().getFirst().charAt(0)));
+        .allSatisfy(message ->
+            assertThat(new String(message.content(), StandardCharsets.UTF_8))
+                .containsOnlyOnce(
+                    "X-Mailraft-Delivery: id-" + message.recipients().getFirst().charAt(0)));
     assertThat(messages.getFirst().mailFrom()).isEqualTo(messages.getLast().mailFrom());
   }
 

@@ -47,13 +47,12 @@ class SendGateTest {
   private SmtpSink sink(SinkScript script) throws Exception {
     return SmtpSink.start(
         SmtpSink.Options.of(received::add)
-            .withScript(
-                point -> {
-                  if (point.stage() == SessionStage.RCPT) {
-                    starts.add(System.nanoTime());
-                  }
-                  return script.at(point);
-                }));
+            .withScript(point -> {
+              if (point.stage() == SessionStage.RCPT) {
+                starts.add(System.nanoTime());
+              }
+              return script.at(point);
+            }));
   }
 
   private static SmtpSink sinkAt(
@@ -399,13 +398,12 @@ class SendGateTest {
       assertThat(rig.engine.sites("default"))
           .filteredOn(state -> state.site().contains("slow"))
           .singleElement()
-          .satisfies(
-              state -> {
-                assertThat(state.waiting()).isEqualTo(1);
-                assertThat(state.phase()).isInstanceOf(SiteStatus.Throttled.class);
-                assertThat(((SiteStatus.Throttled) state.phase()).counters())
-                    .containsExactly("slow.example");
-              });
+          .satisfies(state -> {
+            assertThat(state.waiting()).isEqualTo(1);
+            assertThat(state.phase()).isInstanceOf(SiteStatus.Throttled.class);
+            assertThat(((SiteStatus.Throttled) state.phase()).counters())
+                .containsExactly("slow.example");
+          });
       assertThat(rig.engine.stop(Rig.TIMEOUT)).succeedsWithin(Rig.TIMEOUT);
       assertThat(rig.await(1).getFirst()).isInstanceOf(Outcome.Returned.class);
     }

@@ -235,19 +235,17 @@ public final class DeliveryLog {
     MessageSummary message = event.message();
     Envelope.Builder envelope = message.envelope().toBuilder().clearSubject().clearMetadata();
     StoredEvent.Builder what = event.what().toBuilder();
-    hashes.ifPresent(
-        hash -> {
-          envelope.setSender(hash.address(envelope.getSender())).clearNotes();
-          what.setReply(
-                  hash.text(what.getReply(), event.recipient(), message.envelope().getSender()))
-              .setOperation(hash.text(what.getOperation()));
-          if (what.hasCluster()) {
-            AddClusterEvent.Builder cluster = what.getClusterBuilder();
-            cluster
-                .setRecipient(hash.address(cluster.getRecipient()))
-                .setText(hash.text(cluster.getText()));
-          }
-        });
+    hashes.ifPresent(hash -> {
+      envelope.setSender(hash.address(envelope.getSender())).clearNotes();
+      what.setReply(hash.text(what.getReply(), event.recipient(), message.envelope().getSender()))
+          .setOperation(hash.text(what.getOperation()));
+      if (what.hasCluster()) {
+        AddClusterEvent.Builder cluster = what.getClusterBuilder();
+        cluster
+            .setRecipient(hash.address(cluster.getRecipient()))
+            .setText(hash.text(cluster.getText()));
+      }
+    });
     return new MessageEvent(
         new MessageSummary(
             message.id(),
@@ -266,10 +264,8 @@ public final class DeliveryLog {
         .entries()
         .overwrite(
             written.keySet().stream()
-                .map(
-                    shard ->
-                        DeliveryLogPositions.NAMESPACE.put(
-                            String.valueOf(shard), position(shard), 0))
+                .map(shard ->
+                    DeliveryLogPositions.NAMESPACE.put(String.valueOf(shard), position(shard), 0))
                 .toList());
     written.clear();
   }

@@ -161,9 +161,7 @@ final class LogSearch {
     return millis >= question.getFromMillis()
         && (question.getToMillis() == 0 || millis < question.getToMillis())
         && Stream.of("recipient", "from", "messageId", "message")
-            .anyMatch(
-                field ->
-                    wanted.contains(
-                        AsciiCase.lower(MessageIdField.bare(event.path(field).asText()))));
+            .anyMatch(field ->
+                wanted.contains(AsciiCase.lower(MessageIdField.bare(event.path(field).asText()))));
   }
 }

@@ -144,12 +144,11 @@ public final class NotificationSender implements AutoCloseable {
             WRITERS_MAX, Thread.ofVirtual().name("notification-", 0).factory())) {
       for (OpenNotification one : due) {
         var _ =
-            writers.submit(
-                () -> {
-                  if (!send(one)) {
-                    complete[0] = false;
-                  }
-                });
+            writers.submit(() -> {
+              if (!send(one)) {
+                complete[0] = false;
+              }
+            });
       }
     }
     return complete[0];

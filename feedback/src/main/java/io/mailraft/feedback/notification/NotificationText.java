@@ -78,17 +78,15 @@ final class NotificationText {
   private void failed(List<StoredDelivery> shown) {
     paragraph("", "Your message could not be delivered to:");
     Map<Explanation, List<String>> reasons = new LinkedHashMap<>();
-    shown.forEach(
-        delivery ->
-            reasons
-                .computeIfAbsent(
-                    Explanation.of(delivery, identity.postmaster()), _ -> new ArrayList<>())
-                .add(delivery.getAddress()));
-    reasons.forEach(
-        (explanation, addresses) -> {
-          addresses(addresses);
-          paragraph("", explanation.reason() + " " + explanation.advice());
-        });
+    shown.forEach(delivery ->
+        reasons
+            .computeIfAbsent(
+                Explanation.of(delivery, identity.postmaster()), _ -> new ArrayList<>())
+            .add(delivery.getAddress()));
+    reasons.forEach((explanation, addresses) -> {
+      addresses(addresses);
+      paragraph("", explanation.reason() + " " + explanation.advice());
+    });
   }
 
   private void delayed(List<StoredDelivery> shown, Duration expireAfter) {

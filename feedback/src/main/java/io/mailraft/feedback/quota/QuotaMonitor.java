@@ -137,10 +137,9 @@ public final class QuotaMonitor implements AutoCloseable {
     }
     for (QuotaGrant grant : decision.getGrantsList()) {
       kind(grant)
-          .flatMap(
-              kind ->
-                  QuotaCounter.parse(grant.getCounter())
-                      .map(counter -> new Alert(counter, grant, kind)))
+          .flatMap(kind ->
+              QuotaCounter.parse(grant.getCounter())
+                  .map(counter -> new Alert(counter, grant, kind)))
           .filter(alert -> !isRaised(alert, raised.getIfPresent(grant.getCounter())))
           .ifPresent(alert -> thread.execute(() -> raise(alert)));
     }

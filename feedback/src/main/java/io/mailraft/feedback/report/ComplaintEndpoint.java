@@ -84,11 +84,10 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
     }
     ListedDelivery delivery =
         find(exchange, message.get().id(), complaint.recipient())
-            .orElseThrow(
-                () ->
-                    notFound(
-                        "the message has no recipient "
-                            + InputException.quoted(complaint.recipient())));
+            .orElseThrow(() ->
+                notFound(
+                    "the message has no recipient "
+                        + InputException.quoted(complaint.recipient())));
     recorder.complaint(message.get(), delivery, complaint.reason());
     exchange.json(
         HttpStatus.OK,

@@ -73,16 +73,15 @@ record ComplaintToken(
   /** Returns the token in a text; empty if it was not sealed with this key. */
   static Optional<ComplaintToken> open(String text, byte[] key) {
     return SealedFields.open(text, FIELDS, key)
-        .map(
-            fields ->
-                new ComplaintToken(
-                    MessageId.parse(fields.get(0)),
-                    Integer.parseInt(fields.get(1)),
-                    !fields.get(2).isEmpty(),
-                    fields.get(7),
-                    !fields.get(3).isEmpty(),
-                    fields.get(4),
-                    fields.get(5),
-                    fields.get(6)));
+        .map(fields ->
+            new ComplaintToken(
+                MessageId.parse(fields.get(0)),
+                Integer.parseInt(fields.get(1)),
+                !fields.get(2).isEmpty(),
+                fields.get(7),
+                !fields.get(3).isEmpty(),
+                fields.get(4),
+                fields.get(5),
+                fields.get(6)));
   }
 }

@@ -81,10 +81,9 @@ final class ReportParser {
     List<MimePart> parts = MimePart.of(message, 0, message.length).leaves().toList();
     return firstPart(parts, MESSAGE_TYPES)
         .filter(_ -> firstPart(parts, REPORT_TYPES).isEmpty())
-        .map(
-            _ ->
-                new ParsedReport(
-                    ReportKind.COMPLAINT_REPORT, "", "attached to a " + describe(message)));
+        .map(_ ->
+            new ParsedReport(
+                ReportKind.COMPLAINT_REPORT, "", "attached to a " + describe(message)));
   }
 
   /**
@@ -96,11 +95,10 @@ final class ReportParser {
     List<MimePart> parts = MimePart.of(message, 0, message.length).leaves().toList();
     return firstPart(parts, MESSAGE_TYPES)
         .flatMap(part -> fields(part).value(ReturnPaths.IDENTIFIER_FIELD))
-        .or(
-            () ->
-                firstPart(parts, Set.of(FEEDBACK_TYPE))
-                    .flatMap(part -> fields(part).value("Original-Mail-From"))
-                    .map(ReportParser::localPart));
+        .or(() ->
+            firstPart(parts, Set.of(FEEDBACK_TYPE))
+                .flatMap(part -> fields(part).value("Original-Mail-From"))
+                .map(ReportParser::localPart));
   }
 
   private static Optional<MimePart> firstPart(List<MimePart> parts, Set<String> types) {
@@ -171,9 +169,8 @@ final class ReportParser {
         groups.stream()
             .filter(group -> first(group, "Action").equalsIgnoreCase("failed"))
             .findFirst()
-            .or(
-                () ->
-                    groups.stream().filter(group -> !first(group, "Action").isEmpty()).findFirst());
+            .or(() ->
+                groups.stream().filter(group -> !first(group, "Action").isEmpty()).findFirst());
     return recipient.map(group -> status(groups.getFirst(), group));
   }
 

@@ -169,12 +169,11 @@ public final class ReportProcessor {
     ParsedReport read =
         report
             .or(() -> complaint)
-            .orElseGet(
-                () ->
-                    new ParsedReport(
-                        ReportKind.OTHER_REPORT,
-                        "",
-                        ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
+            .orElseGet(() ->
+                new ParsedReport(
+                    ReportKind.OTHER_REPORT,
+                    "",
+                    ComputePool.SHARED.run("report", () -> ReportParser.describe(beginning))));
     // A signed report that does not name the delivery could be sent again to any return path.
     boolean trusted =
         read.kind() != ReportKind.OTHER_REPORT
@@ -242,12 +241,11 @@ public final class ReportProcessor {
   private Optional<Subject> subject(ReturnPath path) {
     MessageHistory history = queue.history();
     Optional<MessageSummary> message = history.message(path.message());
-    return message.flatMap(
-        found ->
-            history.deliveries(path.message(), path.seq(), 1).stream()
-                .filter(delivery -> delivery.seq() == path.seq())
-                .findFirst()
-                .map(delivery -> new Subject(found, delivery)));
+    return message.flatMap(found ->
+        history.deliveries(path.message(), path.seq(), 1).stream()
+            .filter(delivery -> delivery.seq() == path.seq())
+            .findFirst()
+            .map(delivery -> new Subject(found, delivery)));
   }
 
   /**

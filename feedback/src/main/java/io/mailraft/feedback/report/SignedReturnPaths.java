@@ -134,21 +134,17 @@ public final class SignedReturnPaths implements ReturnPaths {
     SigningPermission permission = claim.message().signing();
     return Optional.of(permission.returnPathDomain())
         .filter(domain -> !domain.isEmpty() && !claim.isCopy())
-        .filter(
-            _ ->
-                permission.right().namesDomain()
-                    || !(permission.forwarded() || isForwarded.test(claim)));
+        .filter(_ ->
+            permission.right().namesDomain()
+                || !(permission.forwarded() || isForwarded.test(claim)));
   }
 
   /** Returns the settings for mail of a zone; empty if it keeps its senders. */
   private static Optional<ReportSettings> settings(ClusterDocumentSettings document, String zone) {
     return document
         .reports()
-        .filter(
-            reports ->
-                Optional.ofNullable(document.zones().get(zone))
-                    .filter(reports::includes)
-                    .isPresent());
+        .filter(reports ->
+            Optional.ofNullable(document.zones().get(zone)).filter(reports::includes).isPresent());
   }
 
   /** Result of the check of an address. */

@@ -42,7 +42,8 @@ final class UnsubscribePage {
         <form method="post">
         <input type="hidden" name="List-Unsubscribe" value="One-Click">
         <button>Unsubscribe</button>
-        </form>"""
+        </form>\
+        """
             .formatted(subscription(token)));
   }
 

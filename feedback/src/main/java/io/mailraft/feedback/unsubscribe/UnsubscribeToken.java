@@ -43,16 +43,15 @@ record UnsubscribeToken(
   /** Returns the token in a text; empty if it was not sealed with this key. */
   static Optional<UnsubscribeToken> open(String text, byte[] key) {
     return SealedFields.open(text, FIELDS, key)
-        .map(
-            fields ->
-                new UnsubscribeToken(
-                    Long.parseLong(fields.get(0)),
-                    MessageId.parse(fields.get(1)),
-                    Integer.parseInt(fields.get(2)),
-                    !fields.get(3).isEmpty(),
-                    fields.get(7),
-                    fields.get(4),
-                    fields.get(5),
-                    fields.get(6)));
+        .map(fields ->
+            new UnsubscribeToken(
+                Long.parseLong(fields.get(0)),
+                MessageId.parse(fields.get(1)),
+                Integer.parseInt(fields.get(2)),
+                !fields.get(3).isEmpty(),
+                fields.get(7),
+                fields.get(4),
+                fields.get(5),
+                fields.get(6)));
   }
 }

@@ -80,17 +80,16 @@ public final class UnsubscriptionRecorder {
     }
     Thread.ofVirtual()
         .name("unsubscribe")
-        .start(
-            () -> {
-              boolean stored = false;
-              try {
-                stored = store(token);
-              } finally {
-                permit.get().release();
-                inProgress.remove(subscription);
-                result.complete(stored);
-              }
-            });
+        .start(() -> {
+          boolean stored = false;
+          try {
+            stored = store(token);
+          } finally {
+            permit.get().release();
+            inProgress.remove(subscription);
+            result.complete(stored);
+          }
+        });
     return result;
   }
 

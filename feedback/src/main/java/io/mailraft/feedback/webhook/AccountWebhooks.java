@@ -191,10 +191,9 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
     return Arrays.stream(Format.values())
         .filter(format -> AsciiCase.equal(format.name(), name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown format; expected standard, resend, listmonk or zonemta"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown format; expected standard, resend, listmonk or zonemta"));
   }
 
   /** Returns the header fields that the endpoints of an account ask for. Does not block. */
@@ -242,11 +241,10 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
     return stored(accountId).stream()
         .filter(endpoint -> endpoint.stored().getId().equals(id))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new AccountException(
-                    Reason.UNKNOWN,
-                    "the account has no webhook with this id; GET /v1/webhooks lists its webhooks"));
+        .orElseThrow(() ->
+            new AccountException(
+                Reason.UNKNOWN,
+                "the account has no webhook with this id; GET /v1/webhooks lists its webhooks"));
   }
 
   private static String prefix(String accountId) {
@@ -458,12 +456,11 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
 
   @Override
   public void removeCreatedBy(String accountId, String keyId) throws QueueException {
-    entries.commit(
-        () ->
-            stored(accountId).stream()
-                .filter(endpoint -> endpoint.stored().getCreatedByList().contains(keyId))
-                .map(endpoint -> NAMESPACE.delete(endpoint.key(), endpoint.revision()))
-                .toList());
+    entries.commit(() ->
+        stored(accountId).stream()
+            .filter(endpoint -> endpoint.stored().getCreatedByList().contains(keyId))
+            .map(endpoint -> NAMESPACE.delete(endpoint.key(), endpoint.revision()))
+            .toList());
     refresh();
   }
 
@@ -471,10 +468,9 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
   void deleteOrphans() throws QueueException {
     entries.deleteUnchanged(
         copy.byKey().values().stream()
-            .filter(
-                endpoint ->
-                    !accounts.isKnown(endpoint.stored().getAccountId())
-                        && accounts.isRemoved(endpoint.stored().getAccountId()))
+            .filter(endpoint ->
+                !accounts.isKnown(endpoint.stored().getAccountId())
+                    && accounts.isRemoved(endpoint.stored().getAccountId()))
             .map(endpoint -> NAMESPACE.delete(endpoint.key(), endpoint.revision())));
   }
 }

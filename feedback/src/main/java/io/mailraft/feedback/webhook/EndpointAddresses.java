@@ -91,10 +91,9 @@ public final class EndpointAddresses {
     if (endpoint.owner().isPresent()) {
       found =
           found.stream()
-              .filter(
-                  address ->
-                      !Cidr.anyContains(refusedNetworks, address)
-                          || Cidr.anyContains(endpoint.allowedNetworks(), address))
+              .filter(address ->
+                  !Cidr.anyContains(refusedNetworks, address)
+                      || Cidr.anyContains(endpoint.allowedNetworks(), address))
               .toList();
     }
     // An account must not learn the names and addresses of the operator's network.

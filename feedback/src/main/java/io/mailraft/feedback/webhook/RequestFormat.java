@@ -110,16 +110,15 @@ final class RequestFormat {
         0,
         untilMillis,
         Subject.GAP,
-        Json.bytes(
-            json -> {
-              json.writeStartObject();
-              json.writeStringField("id", id);
-              json.writeStringField("type", "gap");
-              json.writeStringField("time", Instant.ofEpochMilli(untilMillis).toString());
-              json.writeStringField("after", Instant.ofEpochMilli(fromMillis).toString());
-              json.writeStringField("before", Instant.ofEpochMilli(untilMillis).toString());
-              json.writeEndObject();
-            }));
+        Json.bytes(json -> {
+          json.writeStartObject();
+          json.writeStringField("id", id);
+          json.writeStringField("type", "gap");
+          json.writeStringField("time", Instant.ofEpochMilli(untilMillis).toString());
+          json.writeStringField("after", Instant.ofEpochMilli(fromMillis).toString());
+          json.writeStringField("before", Instant.ofEpochMilli(untilMillis).toString());
+          json.writeEndObject();
+        }));
   }
 
   /** Returns a request with an invented event, which an operator uses for a test. */
@@ -167,15 +166,14 @@ final class RequestFormat {
         0,
         now.toEpochMilli(),
         Subject.TEST,
-        Json.bytes(
-            json -> {
-              json.writeStartObject();
-              json.writeStringField("id", id);
-              json.writeStringField("type", "test");
-              json.writeStringField("time", now.toString());
-              json.writeStringField("reason", "requested with mailraft webhook test");
-              json.writeEndObject();
-            }));
+        Json.bytes(json -> {
+          json.writeStartObject();
+          json.writeStringField("id", id);
+          json.writeStringField("type", "test");
+          json.writeStringField("time", now.toString());
+          json.writeStringField("reason", "requested with mailraft webhook test");
+          json.writeEndObject();
+        }));
   }
 
   /**

@@ -116,9 +116,8 @@ public final class WebhookClient implements AutoCloseable {
               .option(
                   ClientFactoryOptions.CHANNEL_PIPELINE_CUSTOMIZER,
                   pipeline -> pipeline.addFirst(new ResponseLimit()))
-              .tlsCustomizer(
-                  tls ->
-                      tls.trustManager(new ChainLimits(authorities)).sessionCacheSize(SESSIONS_MAX))
+              .tlsCustomizer(tls ->
+                  tls.trustManager(new ChainLimits(authorities)).sessionCacheSize(SESSIONS_MAX))
               .build();
       factory = existing;
     }
@@ -228,15 +227,14 @@ public final class WebhookClient implements AutoCloseable {
         WebClient.builder(tls ? SessionProtocol.H1 : SessionProtocol.H1C, target)
             .factory(factory())
             .maxResponseLength(0)
-            .decorator(
-                (next, context, sent) -> {
-                  var _ =
-                      context
-                          .log()
-                          .whenAvailable(RequestLogProperty.SESSION)
-                          .thenAccept(log -> ResponseLimit.renew(log.channel()));
-                  return next.execute(context, sent);
-                })
+            .decorator((next, context, sent) -> {
+              var _ =
+                  context
+                      .log()
+                      .whenAvailable(RequestLogProperty.SESSION)
+                      .thenAccept(log -> ResponseLimit.renew(log.channel()));
+              return next.execute(context, sent);
+            })
             .build()
             .execute(
                 request,

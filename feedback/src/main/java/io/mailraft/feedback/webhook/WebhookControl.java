@@ -54,14 +54,13 @@ public final class WebhookControl {
     List<Status> list = new ArrayList<>();
     queue
         .assignment()
-        .ifPresent(
-            assignment ->
-                assignment
-                    .settings()
-                    .webhooks()
-                    .endpoints()
-                    .values()
-                    .forEach(endpoint -> list.add(status(endpoint))));
+        .ifPresent(assignment ->
+            assignment
+                .settings()
+                .webhooks()
+                .endpoints()
+                .values()
+                .forEach(endpoint -> list.add(status(endpoint))));
     return list;
   }
 
@@ -100,13 +99,10 @@ public final class WebhookControl {
     WebhookConfig.Owner owner =
         endpoint
             .owner()
-            .orElseThrow(
-                () ->
-                    new AccountException(
-                        AccountException.Reason.INVALID,
-                        "webhook "
-                            + endpoint.name()
-                            + " is in the cluster document; remove it there"));
+            .orElseThrow(() ->
+                new AccountException(
+                    AccountException.Reason.INVALID,
+                    "webhook " + endpoint.name() + " is in the cluster document; remove it there"));
     ofAccounts.remove(owner.accountId(), endpoint.name());
   }
 
@@ -154,9 +150,8 @@ public final class WebhookControl {
     }
     return queue
         .assignment()
-        .flatMap(
-            assignment ->
-                Optional.ofNullable(assignment.settings().webhooks().endpoints().get(name)));
+        .flatMap(assignment ->
+            Optional.ofNullable(assignment.settings().webhooks().endpoints().get(name)));
   }
 
   /** Sends an invented event and returns the response. */

@@ -48,14 +48,13 @@ final class WebhookMetrics {
     Set<String> names = all.stream().map(WebhookMetrics::label).collect(Collectors.toSet());
     endpoints
         .entrySet()
-        .removeIf(
-            entry -> {
-              boolean removed = !names.contains(entry.getKey());
-              if (removed) {
-                entry.getValue().all().forEach(registry::remove);
-              }
-              return removed;
-            });
+        .removeIf(entry -> {
+          boolean removed = !names.contains(entry.getKey());
+          if (removed) {
+            entry.getValue().all().forEach(registry::remove);
+          }
+          return removed;
+        });
     names.forEach(name -> endpoints.computeIfAbsent(name, this::register));
   }
 

@@ -328,17 +328,16 @@ final class WebhookSender {
     List<RequestFormat.Entry> entries = new ArrayList<>(batch.entries());
     batch
         .lost()
-        .ifPresent(
-            lost -> {
-              LOG.warn(
-                  "events deleted before a webhook received them webhook={} from={} until={}",
-                  endpoint.name(),
-                  Instant.ofEpochMilli(lost.fromMillis()),
-                  Instant.ofEpochMilli(lost.untilMillis()));
-              if (endpoint.format() == WebhookConfig.Format.STANDARD) {
-                entries.addFirst(RequestFormat.gap(lost.fromMillis(), lost.untilMillis()));
-              }
-            });
+        .ifPresent(lost -> {
+          LOG.warn(
+              "events deleted before a webhook received them webhook={} from={} until={}",
+              endpoint.name(),
+              Instant.ofEpochMilli(lost.fromMillis()),
+              Instant.ofEpochMilli(lost.untilMillis()));
+          if (endpoint.format() == WebhookConfig.Format.STANDARD) {
+            entries.addFirst(RequestFormat.gap(lost.fromMillis(), lost.untilMillis()));
+          }
+        });
     List<RequestFormat.Entry> waiting = new ArrayList<>(entries);
     waiting.removeIf(entry -> sentEarly.remove(entry.id()));
     // Other events need another id, because the endpoint can have stored the id of a refused

@@ -121,11 +121,10 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
     ended.values().forEach(WebhookSender::stop);
     // One deadline for all, because endpoints that hang must not delay a stop or other endpoints.
     long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
-    ended.forEach(
-        (name, sender) -> {
-          sender.end(deadline);
-          senders.remove(name);
-        });
+    ended.forEach((name, sender) -> {
+      sender.end(deadline);
+      senders.remove(name);
+    });
     if (endpoints.isEmpty()) {
       events.ifPresent(SharedEventReader::close);
       events = Optional.empty();
@@ -176,13 +175,12 @@ public final class WebhookSenders implements KeyValueTable.Listener, AutoCloseab
 
   @Override
   public void onChange(List<String> keys) {
-    keys.forEach(
-        key -> {
-          WebhookSender sender = senders.get(key);
-          if (sender != null) {
-            sender.onChange();
-          }
-        });
+    keys.forEach(key -> {
+      WebhookSender sender = senders.get(key);
+      if (sender != null) {
+        sender.onChange();
+      }
+    });
   }
 
   @Override

@@ -91,10 +91,9 @@ final class WebhookStates {
         Stream.<Row<?>>concat(
                 entries.all(WebhookPositions.NAMESPACE, ""),
                 entries.all(RefusedEvents.NAMESPACE, ""))
-            .filter(
-                row ->
-                    row.key().startsWith(AccountWebhooks.ID_PREFIX)
-                        || nowMillis - row.writtenMillis() > REMOVED_KEPT.toMillis())
+            .filter(row ->
+                row.key().startsWith(AccountWebhooks.ID_PREFIX)
+                    || nowMillis - row.writtenMillis() > REMOVED_KEPT.toMillis())
             .map(row -> new Candidate(row.key(), row.deletion()))
             .toList();
     Set<String> names = present.get();

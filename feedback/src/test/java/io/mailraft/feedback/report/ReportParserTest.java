@@ -24,17 +24,17 @@ final class ReportParserTest {
 
   private static String report(String type, String content) {
     return """
-        From: MAILER-DAEMON@mx.example.net
-        Content-Type: multipart/report; boundary=b
+    From: MAILER-DAEMON@mx.example.net
+    Content-Type: multipart/report; boundary=b
 
-        --b
+    --b
 
-        The message could not be delivered.
-        --b
-        Content-Type: %s
+    The message could not be delivered.
+    --b
+    Content-Type: %s
 
-        %s
-        """
+    %s
+    """
         .formatted(type, content);
   }
 
@@ -64,7 +64,8 @@ final class ReportParserTest {
                     Final-Recipient: rfc822;b@example.net
                     Action: failed
                     Status: 5.1.1
-                    Diagnostic-Code: smtp;550 no such user""")))
+                    Diagnostic-Code: smtp;550 no such user\
+                    """)))
         .contains(
             new ParsedReport(
                 ReportKind.BOUNCE_REPORT,

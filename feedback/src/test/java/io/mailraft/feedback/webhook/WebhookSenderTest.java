@@ -308,15 +308,14 @@ class WebhookSenderTest {
         WebhookReceiver hanging = new WebhookReceiver();
         WebhookReceiver working = new WebhookReceiver()) {
       failing.script(_ -> new Answer(503, Map.of("Retry-After", "3600")));
-      hanging.script(
-          _ -> {
-            try {
-              end.await();
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt();
-            }
-            return Answer.OK;
-          });
+      hanging.script(_ -> {
+        try {
+          end.await();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        }
+        return Answer.OK;
+      });
       WebhookConfig failed = endpoint(failing.url("/"));
       WebhookSender sender = send(failed);
       send(endpoint(hanging.url("/")));
@@ -349,13 +348,12 @@ class WebhookSenderTest {
   void the_next_sender_repeats_an_unconfirmed_batch_unchanged_and_loses_nothing() throws Exception {
     try (WebhookReceiver receiver = new WebhookReceiver()) {
       CountDownLatch lost = new CountDownLatch(1);
-      receiver.script(
-          request -> {
-            if (receiver.requests().size() == 3) {
-              lost.countDown();
-            }
-            return Answer.of(lost.getCount() == 0 ? 500 : 200);
-          });
+      receiver.script(request -> {
+        if (receiver.requests().size() == 3) {
+          lost.countDown();
+        }
+        return Answer.of(lost.getCount() == 0 ? 500 : 200);
+      });
       WebhookConfig endpoint = endpoint(receiver.url("/"), Format.STANDARD, EventFilter.ALL, 3);
       send(endpoint);
       Set<String> submitted = new TreeSet<>();
@@ -442,10 +440,9 @@ class WebhookSenderTest {
           () ->
               !state(gone).orElseThrow().getDisabledUrl().isEmpty()
                   && receiver.requests().stream()
-                      .anyMatch(
-                          request ->
-                              request.path().equals("/alerts")
-                                  && request.body().contains("webhook " + gone.name() + " was")));
+                      .anyMatch(request ->
+                          request.path().equals("/alerts")
+                              && request.body().contains("webhook " + gone.name() + " was")));
       stopSenders();
       receiver.script(_ -> Answer.OK);
       send(
@@ -510,14 +507,13 @@ class WebhookSenderTest {
   /** Answers requests by a function, and returns the events of the accepted ones. */
   private static List<Event> accept(WebhookReceiver receiver, ToIntFunction<String> status) {
     List<Event> accepted = new CopyOnWriteArrayList<>();
-    receiver.script(
-        request -> {
-          int answer = status.applyAsInt(request.body());
-          if (answer == 200) {
-            accepted.addAll(events(List.of(request)));
-          }
-          return Answer.of(answer);
-        });
+    receiver.script(request -> {
+      int answer = status.applyAsInt(request.body());
+      if (answer == 200) {
+        accepted.addAll(events(List.of(request)));
+      }
+      return Answer.of(answer);
+    });
     return accepted;
   }
 
@@ -649,11 +645,10 @@ class WebhookSenderTest {
     try (WebhookReceiver hanging = new WebhookReceiver();
         WebhookReceiver parallel = new WebhookReceiver();
         WebhookReceiver working = new WebhookReceiver()) {
-      hanging.script(
-          _ -> {
-            Uninterruptibles.awaitUninterruptibly(answer);
-            return Answer.OK;
-          });
+      hanging.script(_ -> {
+        Uninterruptibles.awaitUninterruptibly(answer);
+        return Answer.OK;
+      });
       for (int i = 0; i < endpoints; i++) {
         sendSince(start, hanging.url("/"), Format.RESEND);
       }
@@ -668,12 +663,11 @@ class WebhookSenderTest {
       }
       assertThat(client.extraRequests().acquire("any")).isEmpty();
       CountDownLatch together = new CountDownLatch(ParallelRequests.PARALLEL_MAX - 1);
-      parallel.script(
-          _ -> {
-            together.countDown();
-            var _ = Uninterruptibles.awaitUninterruptibly(together, TIMEOUT);
-            return Answer.OK;
-          });
+      parallel.script(_ -> {
+        together.countDown();
+        var _ = Uninterruptibles.awaitUninterruptibly(together, TIMEOUT);
+        return Answer.OK;
+      });
       sendSince("other:1", start, parallel.url("/"), Format.RESEND);
       Await.until(
           TIMEOUT, "another account gets parallel requests", () -> together.getCount() == 0);
@@ -892,23 +886,22 @@ class WebhookSenderTest {
     long bytesMax = 64 << 20;
     try (ServerSocket server = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"))) {
       FutureTask<Long> sent =
-          new FutureTask<>(
-              () -> {
-                byte[] part =
-                    repeated.replace("|", "\r\n").repeat(4096).getBytes(StandardCharsets.UTF_8);
-                long bytes = 0;
-                try (Socket socket = server.accept()) {
-                  assertThat(socket.getInputStream().read()).isEqualTo('P');
-                  OutputStream out = socket.getOutputStream();
-                  out.write(start.replace("|", "\r\n").getBytes(StandardCharsets.UTF_8));
-                  for (; bytes < bytesMax; bytes += part.length) {
-                    out.write(part);
-                  }
-                } catch (IOException e) {
-                  // The client has closed the connection.
-                }
-                return bytes;
-              });
+          new FutureTask<>(() -> {
+            byte[] part =
+                repeated.replace("|", "\r\n").repeat(4096).getBytes(StandardCharsets.UTF_8);
+            long bytes = 0;
+            try (Socket socket = server.accept()) {
+              assertThat(socket.getInputStream().read()).isEqualTo('P');
+              OutputStream out = socket.getOutputStream();
+              out.write(start.replace("|", "\r\n").getBytes(StandardCharsets.UTF_8));
+              for (; bytes < bytesMax; bytes += part.length) {
+                out.write(part);
+              }
+            } catch (IOException e) {
+              // The client has closed the connection.
+            }
+            return bytes;
+          });
       Thread.ofPlatform().start(sent);
       URI url = URI.create("http://127.0.0.1:" + server.getLocalPort() + "/");
       WebhookRequest sample = RequestFormat.sample(Format.STANDARD, Instant.now());

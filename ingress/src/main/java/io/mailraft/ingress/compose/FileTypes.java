@@ -75,11 +75,10 @@ final class FileTypes {
   static {
     LIST.lines()
         .map(Splitter.on(' ')::splitToList)
-        .forEach(
-            pair -> {
-              TYPES.put(pair.get(0), pair.get(1));
-              EXTENSIONS.putIfAbsent(pair.get(1), pair.get(0));
-            });
+        .forEach(pair -> {
+          TYPES.put(pair.get(0), pair.get(1));
+          EXTENSIONS.putIfAbsent(pair.get(1), pair.get(0));
+        });
   }
 
   private FileTypes() {}

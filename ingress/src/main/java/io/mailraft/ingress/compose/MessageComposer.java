@@ -82,12 +82,11 @@ final class MessageComposer {
     draft.watchHtml.ifPresent(part -> text(part, "text/watch-html; charset=utf-8"));
     draft.amp.ifPresent(part -> text(part, "text/x-amp-html; charset=utf-8"));
     draft.html.ifPresent(part -> text(part, "text/html; charset=utf-8"));
-    draft.calendar.ifPresent(
-        part ->
-            text(
-                part,
-                "text/calendar; charset=utf-8; method="
-                    + (part.method.isEmpty() ? "PUBLISH" : part.method)));
+    draft.calendar.ifPresent(part ->
+        text(
+            part,
+            "text/calendar; charset=utf-8; method="
+                + (part.method.isEmpty() ? "PUBLISH" : part.method)));
     for (PartSpec part : draft.alternatives) {
       alternatives.add(BodyPartBuilder.alternative(part, encoding));
     }

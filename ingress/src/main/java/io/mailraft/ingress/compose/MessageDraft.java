@@ -91,12 +91,11 @@ public final class MessageDraft {
             ? mailboxes(envelopeTo)
             : Stream.of(to, cc, bcc).flatMap(list -> mailboxes(list).stream()).toList();
     Optional<String> envelopeFrom =
-        envelopeSender.or(
-            () ->
-                Stream.of(from, sender, replyTo)
-                    .flatMap(list -> mailboxes(list).stream())
-                    .map(Mailbox::address)
-                    .findFirst());
+        envelopeSender.or(() ->
+            Stream.of(from, sender, replyTo)
+                .flatMap(list -> mailboxes(list).stream())
+                .map(Mailbox::address)
+                .findFirst());
     if (isRaw() && recipients.isEmpty() && !hasEnvelope) {
       return Optional.empty();
     }

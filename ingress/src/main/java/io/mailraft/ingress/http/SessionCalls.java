@@ -67,25 +67,22 @@ public final class SessionCalls {
         .post(PATH)
         .maxRequestLength(BODY_BYTES_MAX)
         .requestTimeout(TIMEOUT)
-        .build(
-            (context, request) ->
-                RequestEnd.respondLater(
-                    context,
-                    request
-                        .aggregate()
-                        .thenApplyAsync(
-                            body -> begin(context, body),
-                            context.blockingTaskExecutor().withoutContext())))
+        .build((context, request) ->
+            RequestEnd.respondLater(
+                context,
+                request
+                    .aggregate()
+                    .thenApplyAsync(
+                        body -> begin(context, body),
+                        context.blockingTaskExecutor().withoutContext())))
         .route()
         .delete(PATH)
         .requestTimeout(TIMEOUT)
-        .build(
-            (context, request) ->
-                RequestEnd.respondLater(
-                    context,
-                    CompletableFuture.supplyAsync(
-                        () -> end(context, request),
-                        context.blockingTaskExecutor().withoutContext())));
+        .build((context, request) ->
+            RequestEnd.respondLater(
+                context,
+                CompletableFuture.supplyAsync(
+                    () -> end(context, request), context.blockingTaskExecutor().withoutContext())));
   }
 
   /** Returns the token in the session cookie of a request. */

@@ -134,12 +134,11 @@ public final class JsonMessages implements GrpcJsonMarshaller {
         .map(FieldDescriptor::getEnumType)
         .filter(type -> String.valueOf(error.getMessage()).endsWith(" " + type.getFullName()))
         .findFirst()
-        .map(
-            type ->
-                type.getValues().stream()
-                    .filter(value -> value.getNumber() != 0)
-                    .map(EnumValueDescriptor::getName)
-                    .collect(Collectors.joining(", ", "; valid values are ", "")))
+        .map(type ->
+            type.getValues().stream()
+                .filter(value -> value.getNumber() != 0)
+                .map(EnumValueDescriptor::getName)
+                .collect(Collectors.joining(", ", "; valid values are ", "")))
         .orElse("");
   }
 

@@ -106,12 +106,11 @@ final class AdmittingServerSocket extends ServerSocket {
 
   private void admit(ClientSocket socket, ConnectionLimiter.Connection connection)
       throws IOException {
-    socket.onClose(
-        () -> {
-          sockets.remove(socket);
-          connection.leave();
-          context.events().sessionClosed();
-        });
+    socket.onClose(() -> {
+      sockets.remove(socket);
+      connection.leave();
+      context.events().sessionClosed();
+    });
     context.events().sessionOpened();
     socket.begin(context, connection);
     socket.setTcpNoDelay(true);

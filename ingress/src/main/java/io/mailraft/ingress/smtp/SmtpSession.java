@@ -317,9 +317,8 @@ final class SmtpSession {
   }
 
   private void abort(Reply reply) {
-    transaction.ifPresent(
-        open ->
-            listenerContext.context().onRefused(refusal(open.sender(), open.addresses(), reply)));
+    transaction.ifPresent(open ->
+        listenerContext.context().onRefused(refusal(open.sender(), open.addresses(), reply)));
     reply(reply);
   }
 
@@ -448,10 +447,9 @@ final class SmtpSession {
     ListenerSecurity security = listenerContext.security();
     return account
         .map(known -> SenderRights.of(known, this::isAccountCurrent, security::reservations))
-        .orElseGet(
-            () ->
-                SenderRights.withoutAccount(
-                    true, listenerContext.config().auth(), security::reservations));
+        .orElseGet(() ->
+            SenderRights.withoutAccount(
+                true, listenerContext.config().auth(), security::reservations));
   }
 
   private RefusedMessage refusal(String sender, List<String> recipients, Reply reply) {

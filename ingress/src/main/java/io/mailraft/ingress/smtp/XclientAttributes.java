@@ -72,9 +72,8 @@ record XclientAttributes(
           (unavailable || value.equalsIgnoreCase(TEMPORARILY_UNAVAILABLE)
                   ? Optional.of("")
                   : DomainName.of(value))
-              .map(
-                  given ->
-                      new XclientAttributes(address, Optional.of(given), helo, extended, login));
+              .map(given ->
+                  new XclientAttributes(address, Optional.of(given), helo, extended, login));
       case "HELO" ->
           Optional.of(
               unavailable
@@ -92,9 +91,8 @@ record XclientAttributes(
               ? Optional.of(this)
               : Optional.of(value)
                   .filter(Credentials::isName)
-                  .map(
-                      given ->
-                          new XclientAttributes(address, name, helo, extended, Optional.of(given)));
+                  .map(given ->
+                      new XclientAttributes(address, name, helo, extended, Optional.of(given)));
       case "DESTADDR" ->
           unavailable || address(value).isPresent() ? Optional.of(this) : Optional.empty();
       case "PORT", "DESTPORT" ->

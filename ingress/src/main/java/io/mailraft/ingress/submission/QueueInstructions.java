@@ -86,10 +86,8 @@ final class QueueInstructions {
     SenderActions.Restriction restriction = rules.restriction(envelope.getUser());
     restriction
         .zone()
-        .ifPresent(
-            zone ->
-                result.addNotes(
-                    "zone " + zone + " because of an automatic action for the account"));
+        .ifPresent(zone ->
+            result.addNotes("zone " + zone + " because of an automatic action for the account"));
     if (restriction.lowPriority()) {
       result.addNotes("priority low because of an automatic action for the account");
     }
@@ -107,12 +105,11 @@ final class QueueInstructions {
     Set<String> kept = rules.keptFields(owner);
     if (!kept.isEmpty()) {
       new TreeMap<>(headers.values(kept))
-          .forEach(
-              (name, value) ->
-                  result.addKeptFields(
-                      KeptField.newBuilder()
-                          .setName(name)
-                          .setValue(StoredTexts.shortened(value, KEPT_CHARS_MAX))));
+          .forEach((name, value) ->
+              result.addKeptFields(
+                  KeptField.newBuilder()
+                      .setName(name)
+                      .setValue(StoredTexts.shortened(value, KEPT_CHARS_MAX))));
     }
     return result.build();
   }

@@ -101,15 +101,14 @@ public final class RefusedSubmissions {
     void resize(long change) {
       parent.ifPresent(above -> above.largestFirst.remove(this));
       bytes += change;
-      parent.ifPresent(
-          above -> {
-            if (bytes == 0) {
-              above.children.remove(name);
-            } else {
-              above.largestFirst.add(this);
-            }
-            above.resize(change);
-          });
+      parent.ifPresent(above -> {
+        if (bytes == 0) {
+          above.children.remove(name);
+        } else {
+          above.largestFirst.add(this);
+        }
+        above.resize(change);
+      });
     }
 
     void remove(Entry entry) {

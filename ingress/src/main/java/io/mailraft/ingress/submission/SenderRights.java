@@ -126,21 +126,20 @@ public record SenderRights(
     if (!limits.keyAllows(domain)) {
       return Optional.of("The API key cannot send mail from " + name);
     }
-    return read(
-        now -> {
-          if (!limits.granted().isEmpty() || now.needsOwnDomain(accountId())) {
-            return Optional.of("The account cannot send mail from " + name);
-          }
-          List<String> own = now.document().ownDomains();
-          if (domain.isEmpty()) {
-            return Optional.of("Cannot send mail from " + name)
-                .filter(_ -> !own.isEmpty() || !now.domains().isEmpty());
-          }
-          return now.domains().find(domain).isPresent()
-                  || own.stream().anyMatch(parent -> DomainName.isWithin(domain, parent))
-              ? Optional.of("The domain " + domain + " is reserved for its owners")
-              : Optional.empty();
-        });
+    return read(now -> {
+      if (!limits.granted().isEmpty() || now.needsOwnDomain(accountId())) {
+        return Optional.of("The account cannot send mail from " + name);
+      }
+      List<String> own = now.document().ownDomains();
+      if (domain.isEmpty()) {
+        return Optional.of("Cannot send mail from " + name)
+            .filter(_ -> !own.isEmpty() || !now.domains().isEmpty());
+      }
+      return now.domains().find(domain).isPresent()
+              || own.stream().anyMatch(parent -> DomainName.isWithin(domain, parent))
+          ? Optional.of("The domain " + domain + " is reserved for its owners")
+          : Optional.empty();
+    });
   }
 
   private <T> T read(Function<Reservations, T> reader) throws QueueException {

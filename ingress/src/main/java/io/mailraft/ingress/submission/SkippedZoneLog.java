@@ -18,13 +18,12 @@ final class SkippedZoneLog {
   static List<ZoneSkip> of(Collection<SkippedZone> zones) {
     return zones.stream()
         .limit(ZONES_MAX)
-        .map(
-            skipped ->
-                ZoneSkip.newBuilder()
-                    .setRule(skipped.rule().key())
-                    .setZone(skipped.zone())
-                    .setReason(skipped.reason().text())
-                    .build())
+        .map(skipped ->
+            ZoneSkip.newBuilder()
+                .setRule(skipped.rule().key())
+                .setZone(skipped.zone())
+                .setReason(skipped.reason().text())
+                .build())
         .toList();
   }
 
@@ -32,13 +31,12 @@ final class SkippedZoneLog {
   static void log(Logger log, MessageId id, Collection<SkippedZone> zones) {
     zones.stream()
         .limit(ZONES_MAX)
-        .forEach(
-            skipped ->
-                log.info(
-                    "zone skipped id={} rule={} zone='{}' reason='{}'",
-                    id,
-                    skipped.rule().key(),
-                    skipped.zone(),
-                    skipped.reason().text()));
+        .forEach(skipped ->
+            log.info(
+                "zone skipped id={} rule={} zone='{}' reason='{}'",
+                id,
+                skipped.rule().key(),
+                skipped.zone(),
+                skipped.reason().text()));
   }
 }

@@ -121,13 +121,9 @@ class MessageDraftTest {
             + "'X-Long': ['"
             + String.join("','", Collections.nCopies(30, "x".repeat(8_000)))
             + "']}}";
-    assertThatThrownBy(
-            () ->
-                composer.bytes(
-                    json(
-                        "'attachments': ["
-                            + String.join(",", Collections.nCopies(40, part))
-                            + "]")))
+    assertThatThrownBy(() ->
+            composer.bytes(
+                json("'attachments': [" + String.join(",", Collections.nCopies(40, part)) + "]")))
         .isInstanceOfSatisfying(
             InputException.class, e -> assertThat(e.fault()).isEqualTo(Fault.TOO_LARGE));
   }
@@ -508,11 +504,9 @@ class MessageDraftTest {
   @Test
   void invalid_content_is_reported_while_it_is_written() {
     for (String invalid : new String[] {"abc$", "a", "ab=c", "abc==", "====", "\u00e9"}) {
-      assertThatThrownBy(
-              () ->
-                  composer.bytes(
-                      json(
-                          "'attachments': [{'encoding': 'base64', 'content': '" + invalid + "'}]")))
+      assertThatThrownBy(() ->
+              composer.bytes(
+                  json("'attachments': [{'encoding': 'base64', 'content': '" + invalid + "'}]")))
           .as(invalid)
           .isInstanceOf(InputException.class)
           .hasMessageStartingWith("attachments[0].content: is not valid base64");
@@ -520,10 +514,8 @@ class MessageDraftTest {
     assertThatThrownBy(
             () -> composer.bytes(json("'attachments': [{'encoding': 'hex', 'content': 'abc'}]")))
         .hasMessageStartingWith("attachments[0].content: is not valid hex");
-    assertThatThrownBy(
-            () ->
-                composer.bytes(
-                    json("'attachments': [{'encoding': 'binary', 'content': '\u0100'}]")))
+    assertThatThrownBy(() ->
+            composer.bytes(json("'attachments': [{'encoding': 'binary', 'content': '\u0100'}]")))
         .hasMessageContaining("above U+00FF");
   }
 

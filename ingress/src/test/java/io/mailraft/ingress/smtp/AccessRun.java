@@ -118,13 +118,12 @@ final class AccessRun {
 
   Listener listen(ListenerAuth auth, Consumer<Settings> more) throws IOException {
     Listener listener =
-        new Listener(
-            settings -> {
-              settings.auth = auth;
-              settings.security = new ListenerSecurity(authenticator, identity);
-              settings.hooks = hooks;
-              more.accept(settings);
-            });
+        new Listener(settings -> {
+          settings.auth = auth;
+          settings.security = new ListenerSecurity(authenticator, identity);
+          settings.hooks = hooks;
+          more.accept(settings);
+        });
     open.push(listener);
     return listener;
   }

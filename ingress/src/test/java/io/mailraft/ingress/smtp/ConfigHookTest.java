@@ -99,12 +99,11 @@ class ConfigHookTest {
     assertThat(envelope.getDkim().getHashAlgo()).isEqualTo("sha256");
     assertThat(envelope.getDkim().getKeysList())
         .singleElement()
-        .satisfies(
-            key -> {
-              assertThat(key.getDomainName()).isEqualTo("example.org");
-              assertThat(key.getKeySelector()).isEqualTo("s1");
-              assertThat(key.getId()).isEqualTo("stored -----BEGIN");
-            });
+        .satisfies(key -> {
+          assertThat(key.getDomainName()).isEqualTo("example.org");
+          assertThat(key.getKeySelector()).isEqualTo("s1");
+          assertThat(key.getId()).isEqualTo("stored -----BEGIN");
+        });
     assertThat(listener.uploads.stored.getLast().recipients().getFirst().getZone())
         .isEqualTo("bulk");
     server.answer(

@@ -128,9 +128,8 @@ class ConnectionLimiterTest {
       assertThat(listener.events.all).containsExactly("session refused NOT_ALLOWED");
     }
     try (Listener listener =
-        new Listener(
-            settings ->
-                settings.allow = List.of(Cidr.parse("192.0.2.0/24"), Cidr.parse("127.0.0.0/8")))) {
+        new Listener(settings ->
+            settings.allow = List.of(Cidr.parse("192.0.2.0/24"), Cidr.parse("127.0.0.0/8")))) {
       listener.greeted();
     }
   }
@@ -170,15 +169,14 @@ class ConnectionLimiterTest {
       AtomicBoolean ended = new AtomicBoolean();
       CountDownLatch stopped = new CountDownLatch(1);
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  ended.set(listener.door.stopAccepting(Duration.ofSeconds(20)));
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                }
-                stopped.countDown();
-              });
+          .start(() -> {
+            try {
+              ended.set(listener.door.stopAccepting(Duration.ofSeconds(20)));
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+            stopped.countDown();
+          });
       Listener.await(() -> refused(listener));
       assertThat(client.data("Subject: x\r\n\r\n.\r\n")).startsWith("250 2.0.0 ");
       client.expect("421 4.3.2 ");

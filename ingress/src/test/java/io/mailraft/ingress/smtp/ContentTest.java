@@ -201,11 +201,10 @@ class ContentTest {
   @Test
   void content_that_cannot_be_passed_on_is_refused() throws IOException {
     try (Listener listener =
-        new Listener(
-            settings -> {
-              settings.maxHeaderBytes = 5000;
-              settings.maxReceivedHeaders = 3;
-            })) {
+        new Listener(settings -> {
+          settings.maxHeaderBytes = 5000;
+          settings.maxReceivedHeaders = 3;
+        })) {
       RawClient client = listener.addressed();
       assertThat(client.data(HEADER + "\r\na\u0000b\r\n.\r\n")).startsWith("554 5.6.0 ");
       client.address();
@@ -270,11 +269,10 @@ class ContentTest {
   void i9_recipients_share_the_heap() throws IOException {
     HeapBudget heap = new HeapBudget(64 << 10);
     try (Listener listener =
-        new Listener(
-            settings -> {
-              settings.heap = heap;
-              settings.maxRecipients = 10_000;
-            })) {
+        new Listener(settings -> {
+          settings.heap = heap;
+          settings.maxRecipients = 10_000;
+        })) {
       RawClient client = listener.addressed();
       int taken = 1;
       String reply;

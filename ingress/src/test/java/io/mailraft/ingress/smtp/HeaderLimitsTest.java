@@ -33,12 +33,11 @@ class HeaderLimitsTest {
   private Listener listen(HeapBudget heap, HeaderHook hook) throws IOException {
     HookLimits limits = new HookLimits(Duration.ofSeconds(20), 4, OnError.DEFER);
     Supplier<HookChain> chain = TestChain.of(new Spool(directory, 0, 8 << 20), limits, hook);
-    return new Listener(
-        settings -> {
-          settings.maxHeaderBytes = 1 << 20;
-          settings.heap = heap;
-          settings.hooks = chain;
-        });
+    return new Listener(settings -> {
+      settings.maxHeaderBytes = 1 << 20;
+      settings.heap = heap;
+      settings.hooks = chain;
+    });
   }
 
   @ParameterizedTest

@@ -24,11 +24,10 @@ class ProxyProtocolTest {
   @TempDir private Path directory;
 
   private static Listener behindProxy(Consumer<Settings> more) throws IOException {
-    return new Listener(
-        settings -> {
-          settings.proxies = LOOPBACK;
-          more.accept(settings);
-        });
+    return new Listener(settings -> {
+      settings.proxies = LOOPBACK;
+      more.accept(settings);
+    });
   }
 
   /** Returns a header of version 2. */
@@ -155,11 +154,10 @@ class ProxyProtocolTest {
   @Test
   void allow_list_and_limits_apply_to_the_client() throws IOException {
     try (Listener listener =
-        behindProxy(
-            settings -> {
-              settings.allow = List.of(Cidr.parse("192.0.2.0/24"));
-              settings.maxConnectionsPerAddress = 1;
-            })) {
+        behindProxy(settings -> {
+          settings.allow = List.of(Cidr.parse("192.0.2.0/24"));
+          settings.maxConnectionsPerAddress = 1;
+        })) {
       RawClient first = listener.connect();
       first.send("PROXY TCP4 192.0.2.1 198.51.100.1 1 25\r\n");
       first.expect("220 ");

@@ -43,13 +43,12 @@ final class RewritingTest {
             new BlindCopies(rewriting.copies()),
             new Footer(rewriting));
     try (Listener listener =
-        new Listener(
-            settings -> {
-              settings.hooks = chain;
-              // Copies are possible although the client has used the limit.
-              settings.maxRecipients = 1;
-              settings.maxLineBytes = 100_000;
-            })) {
+        new Listener(settings -> {
+          settings.hooks = chain;
+          // Copies are possible although the client has used the limit.
+          settings.maxRecipients = 1;
+          settings.maxLineBytes = 100_000;
+        })) {
       assertThat(listener.addressed().data(content.replace("\n", "\r\n") + ".\r\n"))
           .startsWith("250 ");
       return listener.uploads.stored.getLast();
@@ -180,9 +179,8 @@ final class RewritingTest {
             """,
             content);
     assertThat(stored.recipients())
-        .extracting(
-            recipient ->
-                recipient.getAddress() + " " + recipient.getNotify() + " " + recipient.getCopy())
+        .extracting(recipient ->
+            recipient.getAddress() + " " + recipient.getNotify() + " " + recipient.getCopy())
         .containsExactly(
             "rcpt@example.net  false",
             "archive@example.com NEVER true",

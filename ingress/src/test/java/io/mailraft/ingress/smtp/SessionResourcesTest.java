@@ -70,16 +70,15 @@ class SessionResourcesTest {
         Socket socket = connect(listener)) {
       RawClient secured = awaitingHandshake(socket).underTls("TLSv1.3");
       var _ =
-          threads.submit(
-              () -> {
-                while (!socket.isClosed()) {
-                  for (int i = 0; i < 1_000; i++) {
-                    ((SSLSocket) secured.socket).startHandshake();
-                  }
-                  secured.send("NOOP\r\n");
-                }
-                return socket;
-              });
+          threads.submit(() -> {
+            while (!socket.isClosed()) {
+              for (int i = 0; i < 1_000; i++) {
+                ((SSLSocket) secured.socket).startHandshake();
+              }
+              secured.send("NOOP\r\n");
+            }
+            return socket;
+          });
       Listener.await(() -> listener.events.openSessions.get() == 0);
     }
   }

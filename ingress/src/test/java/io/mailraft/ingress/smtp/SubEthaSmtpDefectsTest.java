@@ -211,16 +211,15 @@ class SubEthaSmtpDefectsTest {
       byte[] block = "NOOP\r\n".repeat(10_000).getBytes(StandardCharsets.US_ASCII);
       Thread sender =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      while (true) {
-                        client.send(block);
-                      }
-                    } catch (IOException e) {
-                      // The expected end of the connection.
-                    }
-                  });
+              .start(() -> {
+                try {
+                  while (true) {
+                    client.send(block);
+                  }
+                } catch (IOException e) {
+                  // The expected end of the connection.
+                }
+              });
       Listener.await(() -> listener.events.openSessions.get() == 0);
       Listener.await(() -> !sender.isAlive());
     }

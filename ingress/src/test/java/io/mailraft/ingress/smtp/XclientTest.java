@@ -89,11 +89,10 @@ class XclientTest {
   @Test
   void a_client_outside_of_the_allow_list_is_refused() throws IOException {
     try (Listener listener =
-        new Listener(
-            settings -> {
-              settings.xclient = LOOPBACK;
-              settings.allow = List.of(Cidr.parse("192.0.2.0/24"));
-            })) {
+        new Listener(settings -> {
+          settings.xclient = LOOPBACK;
+          settings.allow = List.of(Cidr.parse("192.0.2.0/24"));
+        })) {
       RawClient allowed = listener.greeted();
       allowed.ask("MAIL FROM:<a@example.com>", "554 5.7.1 ");
       allowed.ask("XCLIENT ADDR=192.0.2.1 HELO=x", "220 ");

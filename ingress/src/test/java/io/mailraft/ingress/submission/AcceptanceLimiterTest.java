@@ -49,16 +49,15 @@ final class AcceptanceLimiterTest {
     submitted += count;
     for (int i = 0; i < count; i++) {
       var _ =
-          clients.submit(
-              () ->
-                  limiter.commit(
-                      flow(account, priority),
-                      1,
-                      () -> {
-                        started.add(account);
-                        commits.acquireUninterruptibly();
-                        return ID;
-                      }));
+          clients.submit(() ->
+              limiter.commit(
+                  flow(account, priority),
+                  1,
+                  () -> {
+                    started.add(account);
+                    commits.acquireUninterruptibly();
+                    return ID;
+                  }));
     }
     Await.until(TIMEOUT, "submissions", () -> started.size() + limiter.waiting() == submitted);
   }

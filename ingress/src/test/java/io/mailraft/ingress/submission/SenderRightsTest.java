@@ -45,9 +45,8 @@ class SenderRightsTest {
             @Override
             public Optional<Ownership> find(String name) {
               return Optional.ofNullable(OWNERS.get(name))
-                  .map(
-                      owner ->
-                          new Ownership(name + " 1", name, true, List.of(owner), Optional.empty()))
+                  .map(owner ->
+                      new Ownership(name + " 1", name, true, List.of(owner), Optional.empty()))
                   .or(() -> DomainName.parent(name).flatMap(this::find));
             }
 

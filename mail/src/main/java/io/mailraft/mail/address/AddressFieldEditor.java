@@ -223,14 +223,10 @@ public final class AddressFieldEditor {
     }
     replacement
         .apply(address.text())
-        .ifPresent(
-            changed -> {
-              replaced = true;
-              result
-                  .append(value, copied, address.start())
-                  .append(changed)
-                  .append(address.comments());
-              copied = address.end();
-            });
+        .ifPresent(changed -> {
+          replaced = true;
+          result.append(value, copied, address.start()).append(changed).append(address.comments());
+          copied = address.end();
+        });
   }
 }

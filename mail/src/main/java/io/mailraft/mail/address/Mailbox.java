@@ -41,11 +41,10 @@ public record Mailbox(String name, String address, String domain) implements Nam
     SmtpPath smtpPath = parsed.get();
     String domain =
         EmailAddresses.domainOf(smtpPath.address())
-            .orElseThrow(
-                () ->
-                    InputException.field(
-                        path,
-                        InputException.quoted(address) + " has a domain that cannot receive mail"));
+            .orElseThrow(() ->
+                InputException.field(
+                    path,
+                    InputException.quoted(address) + " has a domain that cannot receive mail"));
     boolean utf8 = smtpPath.localPart().chars().anyMatch(c -> c > 0x7e);
     return new Mailbox(
         displayName, utf8 ? smtpPath.address() : smtpPath.localPart() + '@' + domain, domain);

@@ -182,12 +182,11 @@ public record ContentType(
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder(mediaType());
-    parameters.forEach(
-        (name, value) ->
-            text.append("; ")
-                .append(name)
-                .append('=')
-                .append(TOKEN.matches(value) ? value : HeaderEncoder.quoted(value)));
+    parameters.forEach((name, value) ->
+        text.append("; ")
+            .append(name)
+            .append('=')
+            .append(TOKEN.matches(value) ? value : HeaderEncoder.quoted(value)));
     return text.toString();
   }
 }

@@ -99,9 +99,8 @@ public record MimePart(HeaderFields header, ContentType type, byte[] message, in
     String encoding =
         header
             .value("Content-Transfer-Encoding")
-            .filter(
-                name ->
-                    AsciiCase.equal(name, "base64") || AsciiCase.equal(name, "quoted-printable"))
+            .filter(name ->
+                AsciiCase.equal(name, "base64") || AsciiCase.equal(name, "quoted-printable"))
             .orElse("7bit");
     try (InputStream in = MimeUtility.decode(new ByteArrayInputStream(bytes), encoding)) {
       for (int b = in.read(); b >= 0; b = in.read()) {

@@ -69,17 +69,16 @@ public record DsnOptions(
     StringBuilder ascii = new StringBuilder(value.length());
     value
         .codePoints()
-        .forEach(
-            c -> {
-              if (c < 0x80) {
-                ascii.appendCodePoint(c);
-              } else {
-                ascii
-                    .append("\\x{")
-                    .append(Integer.toHexString(c).toUpperCase(Locale.ROOT))
-                    .append('}');
-              }
-            });
+        .forEach(c -> {
+          if (c < 0x80) {
+            ascii.appendCodePoint(c);
+          } else {
+            ascii
+                .append("\\x{")
+                .append(Integer.toHexString(c).toUpperCase(Locale.ROOT))
+                .append('}');
+          }
+        });
     return ascii.length() <= ORIGINAL_CHARS_MAX && ORIGINAL.matcher(ascii).matches()
         ? Optional.of(ascii.toString())
         : Optional.empty();

@@ -33,10 +33,9 @@ public record SmtpReply(int code, List<String> lines, ReplyContext context) {
    */
   public static SmtpReply parse(String text) {
     return find(text)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "\"" + text.strip() + "\" does not begin with an SMTP reply code, like 550"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "\"" + text.strip() + "\" does not begin with an SMTP reply code, like 550"));
   }
 
   /** Reads a reply like {@link #parse}; empty if the text is invalid. */

@@ -95,10 +95,9 @@ final class AddressFieldEditorTest {
   void a_long_field_takes_little_time() throws Exception {
     String value = "a. ".repeat(300_000);
     ThreadCost cost =
-        ThreadCost.of(
-            () ->
-                assertThat(AddressFieldEditor.replace(value, AddressFieldEditorTest::replacement))
-                    .isEqualTo(value));
+        ThreadCost.of(() ->
+            assertThat(AddressFieldEditor.replace(value, AddressFieldEditorTest::replacement))
+                .isEqualTo(value));
     assertThat(cost.cpuTime()).isLessThan(Duration.ofSeconds(5));
   }
 }

@@ -104,11 +104,10 @@ final class AddressFaults {
     return others.stream()
         .filter(other -> other.live() && answers.test(other.name()))
         .filter(other -> areOnDifferentMachines(own, other.addresses()))
-        .flatMap(
-            other ->
-                other.addresses().getSourcesList().stream()
-                    .filter(address -> sources.contains(address) && mustBeUnique(address, ofPools))
-                    .map(address -> address + " (node " + other.name() + ")"))
+        .flatMap(other ->
+            other.addresses().getSourcesList().stream()
+                .filter(address -> sources.contains(address) && mustBeUnique(address, ofPools))
+                .map(address -> address + " (node " + other.name() + ")"))
         .sorted()
         .toList();
   }

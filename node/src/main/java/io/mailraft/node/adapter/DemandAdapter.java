@@ -58,18 +58,17 @@ public final class DemandAdapter implements SendPermits, ClaimDemandListener {
   private void checkDay(
       List<String> counters, List<String> dated, AtomicBoolean called, Runnable retry, int checks) {
     CompletableFuture.delayedExecutor(DAY_CHECK_SECONDS, TimeUnit.SECONDS)
-        .execute(
-            () -> {
-              if (called.get()) {
-                return;
-              }
-              if (checks > 1 && today(counters).equals(dated)) {
-                checkDay(counters, dated, called, retry, checks - 1);
-              } else {
-                queue.sends().forget(dated);
-                retry.run();
-              }
-            });
+        .execute(() -> {
+          if (called.get()) {
+            return;
+          }
+          if (checks > 1 && today(counters).equals(dated)) {
+            checkDay(counters, dated, called, retry, checks - 1);
+          } else {
+            queue.sends().forget(dated);
+            retry.run();
+          }
+        });
   }
 
   @Override

@@ -52,12 +52,11 @@ public final class NextHopAdapter {
     }
     follow(settings);
     Map<String, String> now = queue.refusedZones();
-    now.forEach(
-        (zone, reply) -> {
-          if (!refused.contains(zone)) {
-            LOG.warn("next hop accepts no mail zone={} reply=\"{}\"", zone, reply);
-          }
-        });
+    now.forEach((zone, reply) -> {
+      if (!refused.contains(zone)) {
+        LOG.warn("next hop accepts no mail zone={} reply=\"{}\"", zone, reply);
+      }
+    });
     refused = now.keySet();
   }
 

@@ -40,16 +40,15 @@ public final class OwnListeners {
         .flatMap(listener -> listener.publicAddresses().stream())
         .map(OwnListeners::listener)
         .forEach(all::add);
-    nodes.forEach(
-        (id, announced) -> {
-          for (String text : announced.getSmtpList()) {
-            HostPort listen = HostPort.parse(text);
-            String origin = "smtp.listen " + listen + " of node " + id;
-            for (InetAddress address : addresses(config, peers, id, announced, listen)) {
-              all.add(new Listener(address, OptionalInt.of(listen.port()), origin));
-            }
-          }
-        });
+    nodes.forEach((id, announced) -> {
+      for (String text : announced.getSmtpList()) {
+        HostPort listen = HostPort.parse(text);
+        String origin = "smtp.listen " + listen + " of node " + id;
+        for (InetAddress address : addresses(config, peers, id, announced, listen)) {
+          all.add(new Listener(address, OptionalInt.of(listen.port()), origin));
+        }
+      }
+    });
     return new ClusterListeners(all);
   }
 

@@ -36,11 +36,10 @@ public final class ReachabilityAdapter implements OtherNodes {
     faults.watch(FaultCause.NO_CONNECTIONS, reachability.connections()::fault);
     faults.watch(FaultCause.NO_DNS, reachability.resolver()::fault);
     faults.reportZonesWithoutConnections(reachability.connections()::sickZones);
-    faults.reportContacts(
-        () ->
-            reachability.contacts(System.nanoTime()).stream()
-                .map(ReachabilityAdapter::reported)
-                .toList());
+    faults.reportContacts(() ->
+        reachability.contacts(System.nanoTime()).stream()
+            .map(ReachabilityAdapter::reported)
+            .toList());
   }
 
   private static ReceiverContact reported(Contact contact) {
@@ -110,11 +109,10 @@ public final class ReachabilityAdapter implements OtherNodes {
   private static Peer peer(NodeRecord node, Set<String> zones, HealthReports reports) {
     List<Contact> contacts =
         reports.timed(node.name()).stream()
-            .flatMap(
-                timed ->
-                    timed.report().getContactsList().stream()
-                        .filter(contact -> zones.contains(contact.getZone()))
-                        .map(contact -> contact(contact, timed.requestedNanos())))
+            .flatMap(timed ->
+                timed.report().getContactsList().stream()
+                    .filter(contact -> zones.contains(contact.getZone()))
+                    .map(contact -> contact(contact, timed.requestedNanos())))
             .toList();
     return new Peer(node.number(), node.name(), contacts);
   }

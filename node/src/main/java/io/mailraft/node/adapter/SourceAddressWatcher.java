@@ -107,12 +107,8 @@ public final class SourceAddressWatcher {
 
   private List<ConnectionLoan> loans() {
     return delivery.loans().entrySet().stream()
-        .map(
-            loan ->
-                ConnectionLoan.newBuilder()
-                    .setZone(loan.getKey())
-                    .setBorrower(loan.getValue())
-                    .build())
+        .map(loan ->
+            ConnectionLoan.newBuilder().setZone(loan.getKey()).setBorrower(loan.getValue()).build())
         .toList();
   }
 

@@ -48,12 +48,11 @@ final class RatisWarnings extends UnsynchronizedAppenderBase<ILoggingEvent> {
     } else if (LibraryLogFilter.isLimited(event)) {
       Warning warning = new Warning(event.getInstant(), text(event));
       admit(warning)
-          .ifPresent(
-              count ->
-                  log.atInfo()
-                      .addKeyValue("text", warning.text())
-                      .addKeyValue("omitted", count)
-                      .log("warning of Ratis"));
+          .ifPresent(count ->
+              log.atInfo()
+                  .addKeyValue("text", warning.text())
+                  .addKeyValue("omitted", count)
+                  .log("warning of Ratis"));
     }
   }
 

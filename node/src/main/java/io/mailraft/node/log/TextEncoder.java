@@ -50,12 +50,11 @@ final class TextEncoder extends EncoderBase<ILoggingEvent> {
     if (thrown != null) {
       ThrowableProxyUtil.asString(thrown)
           .lines()
-          .forEach(
-              traced -> {
-                line.append('\t');
-                LogEscaper.append(line, traced.strip());
-                line.append('\n');
-              });
+          .forEach(traced -> {
+            line.append('\t');
+            LogEscaper.append(line, traced.strip());
+            line.append('\n');
+          });
     }
     return line.toString().getBytes(UTF_8);
   }

@@ -19,13 +19,12 @@ public final class TlsParsers {
             lines
                 .lines()
                 .filter(line -> line.length() > 3)
-                .map(
-                    line ->
-                        new TlsaData(
-                            line.charAt(0) - '0',
-                            line.charAt(1) - '0',
-                            line.charAt(2) - '0',
-                            line.substring(3).getBytes(UTF_8)))
+                .map(line ->
+                    new TlsaData(
+                        line.charAt(0) - '0',
+                        line.charAt(1) - '0',
+                        line.charAt(2) - '0',
+                        line.substring(3).getBytes(UTF_8)))
                 .toList())
         .isEmpty();
   }

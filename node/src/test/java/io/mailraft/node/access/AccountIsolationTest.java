@@ -33,17 +33,16 @@ class AccountIsolationTest {
   void start(@TempDir Path directory) throws Exception {
     node =
         TestNode.in(directory)
-            .script(
-                point ->
-                    point.argument().startsWith("unknown@")
-                        ? SinkAction.reply("550 5.1.1 No such user")
-                        : SinkAction.PROCEED)
+            .script(point ->
+                point.argument().startsWith("unknown@")
+                    ? SinkAction.reply("550 5.1.1 No such user")
+                    : SinkAction.PROCEED)
             .start(
                 """
-            reportListener: { $LISTEN }
-            reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
-            suppression: { unknownRecipients: 90d }
-            """);
+                reportListener: { $LISTEN }
+                reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
+                suppression: { unknownRecipients: 90d }
+                """);
     node.setAccount(account("auditor").clearRoles().addRoles(Role.OPERATE));
     node.setAccount(account("shop"));
   }

@@ -138,9 +138,8 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
                 .flatMap(path -> choices.stream().map(choice -> path.replace(variable, choice)))
                 .toList();
       }
-      paths.forEach(
-          path ->
-              calls.add(new Call(operation.substring(0, space).toUpperCase(Locale.ROOT), path)));
+      paths.forEach(path ->
+          calls.add(new Call(operation.substring(0, space).toUpperCase(Locale.ROOT), path)));
     }
     for (String query :
         List.of(
@@ -158,9 +157,8 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
   private List<String> traces(String account, Call call) throws Exception {
     String body = body(account, call);
     return Stream.concat(Stream.of(MARK), foreignIds.stream())
-        .filter(
-            trace ->
-                body.contains(trace) && (!call.path().contains(trace) || body.startsWith("200")))
+        .filter(trace ->
+            body.contains(trace) && (!call.path().contains(trace) || body.startsWith("200")))
         .map(trace -> call + ": " + body)
         .toList();
   }

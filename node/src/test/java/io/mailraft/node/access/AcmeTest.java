@@ -261,11 +261,10 @@ class AcmeTest {
     assertThat(list().getCertificatesList())
         .filteredOn(each -> !each.getError().isEmpty())
         .singleElement()
-        .satisfies(
-            each -> {
-              assertThat(each.getSource()).isEqualTo(files.certificate().toString());
-              assertThat(each.getNamesList()).containsExactly("example.org");
-            });
+        .satisfies(each -> {
+          assertThat(each.getSource()).isEqualTo(files.certificate().toString());
+          assertThat(each.getNamesList()).containsExactly("example.org");
+        });
 
     node.apply("");
     await("the port is free", this::isChallengePortFree);

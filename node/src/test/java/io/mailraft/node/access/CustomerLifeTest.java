@@ -69,11 +69,10 @@ class CustomerLifeTest {
 
   private void stop(String program) {
     Optional.ofNullable(servers.remove(program))
-        .ifPresent(
-            process -> {
-              process.destroy();
-              process.onExit().join();
-            });
+        .ifPresent(process -> {
+          process.destroy();
+          process.onExit().join();
+        });
   }
 
   private void serve(String program, String settings, String ready) throws Exception {

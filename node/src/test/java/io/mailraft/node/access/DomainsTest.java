@@ -46,12 +46,12 @@ class DomainsTest {
             .start(
                 Provider.DOCUMENT
                     + """
-        reportListener: { $LISTEN, hostname: mx1.provider.example }
-        rewriting: { copies: [{ to: all@vault.example, senderDomains: [copied.paths.example] }] }
-        zones:
-          default: { $SINK }
-          direct: { senderDomains: [bank.example], pool: [{ address: 192.0.2.11, name: mx1.provider.example }] }
-        """);
+                    reportListener: { $LISTEN, hostname: mx1.provider.example }
+                    rewriting: { copies: [{ to: all@vault.example, senderDomains: [copied.paths.example] }] }
+                    zones:
+                      default: { $SINK }
+                      direct: { senderDomains: [bank.example], pool: [{ address: 192.0.2.11, name: mx1.provider.example }] }
+                    """);
     provider = new Provider(node);
     node.dns()
         .address("mx1.provider.example", "192.0.2.11")
@@ -86,11 +86,10 @@ class DomainsTest {
     for (String name : List.of("first", "second", "third")) {
       HttpCaller customer = provider.customer(account(name));
       JsonNode claim = claim(customer, "race.example");
-      proofs.add(
-          () -> {
-            provider.publish(claim, "DKIM");
-            return verify(customer, "race.example");
-          });
+      proofs.add(() -> {
+        provider.publish(claim, "DKIM");
+        return verify(customer, "race.example");
+      });
     }
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       assertThat(threads.invokeAll(proofs))
@@ -114,11 +113,10 @@ class DomainsTest {
             403,
             "xn--bcher-kva.example",
             409)
-        .forEach(
-            (name, status) ->
-                assertThat(customer.post("/v1/domains", "{'name': '" + name + "'}").statusCode())
-                    .as(name)
-                    .isEqualTo(status));
+        .forEach((name, status) ->
+            assertThat(customer.post("/v1/domains", "{'name': '" + name + "'}").statusCode())
+                .as(name)
+                .isEqualTo(status));
     assertThat(
             customer
                 .post(
@@ -285,11 +283,11 @@ class DomainsTest {
         TestNode.in(directory)
             .start(
                 """
-      zones:
-        default: { pool: [{ address: 192.0.2.11 }] }
-        probation: { pool: [{ address: 192.0.2.30 }] }
-      senders: { automation: [{ when: unknown_recipients, above: 10%, do: change_zone, zone: probation, for: 2d }] }
-      """)) {
+                zones:
+                  default: { pool: [{ address: 192.0.2.11 }] }
+                  probation: { pool: [{ address: 192.0.2.30 }] }
+                senders: { automation: [{ when: unknown_recipients, above: 10%, do: change_zone, zone: probation, for: 2d }] }
+                """)) {
       direct.setAccount(account("shop"));
       assertThat(direct.addDomain("shop.example", "shop").getZoneFile())
           .contains("ip4:192.0.2.11 ip4:192.0.2.30");

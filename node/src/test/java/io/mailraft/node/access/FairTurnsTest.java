@@ -99,10 +99,9 @@ receivers:
   private void sendMany(String account, String domain, int count) {
     String messages =
         IntStream.range(0, count)
-            .mapToObj(
-                i ->
-                    "{'from': 'app@%s.example', 'to': '%s%d@%s', 'text': 'Sale', 'tags': ['sale']}"
-                        .formatted(account, account, i, domain))
+            .mapToObj(i ->
+                "{'from': 'app@%s.example', 'to': '%s%d@%s', 'text': 'Sale', 'tags': ['sale']}"
+                    .formatted(account, account, i, domain))
             .collect(Collectors.joining(","));
     var _ =
         Customers.json(
@@ -216,13 +215,11 @@ receivers:
     assertThat(customers.delivery("eager", ids.getFirst()).get("priority").asText())
         .isEqualTo("high");
     assertThat(ids)
-        .anySatisfy(
-            id -> {
-              assertThat(customers.delivery("eager", id).get("priority").asText())
-                  .isEqualTo("normal");
-              assertThat(customers.get("eager", "/v1/messages/" + id + "/events").toString())
-                  .contains("priority normal instead of high");
-            });
+        .anySatisfy(id -> {
+          assertThat(customers.delivery("eager", id).get("priority").asText()).isEqualTo("normal");
+          assertThat(customers.get("eager", "/v1/messages/" + id + "/events").toString())
+              .contains("priority normal instead of high");
+        });
   }
 
   @Test
@@ -341,10 +338,9 @@ receivers:
           return !actions().isEmpty();
         });
     assertThat(actions())
-        .allSatisfy(
-            action ->
-                assertThat(action.get("sender").asText())
-                    .isEqualTo("listed.example of account listed"));
+        .allSatisfy(action ->
+            assertThat(action.get("sender").asText())
+                .isEqualTo("listed.example of account listed"));
 
     sendMany("listed", "example.net", 500);
     sendMany("eager", "example.net", 200);

@@ -54,10 +54,10 @@ final class ForgedAddressesTest {
         TestNode.in(directory)
             .start(
                 """
-            reportListener: { listen: "127.0.0.1:%d" }
-            reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
-            rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com, acceptShortHashes: true } }
-            """
+                reportListener: { listen: "127.0.0.1:%d" }
+                reports: { domain: bounces.example.com, postmaster: postmaster@example.com }
+                rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com, acceptShortHashes: true } }
+                """
                     .formatted(port));
     node.setSecret("srs", "tops3cr3t");
     String valid = address("alice", 10);

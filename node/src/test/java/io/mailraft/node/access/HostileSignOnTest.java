@@ -81,10 +81,10 @@ class HostileSignOnTest {
             .http("auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]")
             .start(
                 """
-    zones: { default: {} }
-    console:
-      oidc: { issuer: "%s", clientId: mailraft, secret: console, url: "http://localhost", roles: { read: [support] } }
-    """
+                zones: { default: {} }
+                console:
+                  oidc: { issuer: "%s", clientId: mailraft, secret: console, url: "http://localhost", roles: { read: [support] } }
+                """
                     .formatted(issuer));
     node.setSecret("console", "secret of the test");
   }

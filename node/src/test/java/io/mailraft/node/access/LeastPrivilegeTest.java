@@ -49,12 +49,12 @@ class LeastPrivilegeTest {
             .start(
                 Provider.DOCUMENT
                     + """
-        consoleListener: { $LISTEN }
-        console: { passwords: false }
-        zones:
-          default: { $SINK }
-          direct: { recipientDomains: [db.corp.example] }
-        """);
+                    consoleListener: { $LISTEN }
+                    console: { passwords: false }
+                    zones:
+                      default: { $SINK }
+                      direct: { recipientDomains: [db.corp.example] }
+                    """);
     provider = new Provider(node);
     operator =
         provider

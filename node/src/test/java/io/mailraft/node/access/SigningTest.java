@@ -51,37 +51,37 @@ class SigningTest {
             .start(
                 "access: { usersFile: '%s' }\n".formatted(usersFile(directory))
                     + """
-            reportListener: { $LISTEN }
-            metrics: { $LISTEN }
-            zones:
-              default: { $SINK }
-              returned: { $SINK, recipientDomains: [returned.example] }
-              plain: { $SINK }
-            dkim: { provider: relay.provider.example }
-            mailerDaemon: { address: mailer-daemon@example.com }
-            reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [returned] }
-            rewriting:
-              srs:
-                domain: srs.example.com
-                secret: srs
-                zones: [default, returned]
-                ownDomains: [example.com, "*.example.com", shop.example, free.example]
-              addresses:
-                - { match: "*@alias.shop.example", replace: "*@example.com" }
-              headers:
-                - { senderDomains: rule.shop.example, set: { From: boss@example.com } }
-              copies:
-                - { to: archive@example.net, senderDomains: copied.shop.example }
-            hooks:
-              scripts:
-                edit:
-                  code: |
-                    function headers(message) {
-                      if (message.header('X-From')) message.setHeader('From', message.header('X-From'));
-                      if (message.header('X-Second')) message.addHeader('From', message.header('X-Second'));
-                      if (message.header('X-Key')) message.signWith(message.header('X-Key'), 's1');
-                    }
-            """);
+                    reportListener: { $LISTEN }
+                    metrics: { $LISTEN }
+                    zones:
+                      default: { $SINK }
+                      returned: { $SINK, recipientDomains: [returned.example] }
+                      plain: { $SINK }
+                    dkim: { provider: relay.provider.example }
+                    mailerDaemon: { address: mailer-daemon@example.com }
+                    reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [returned] }
+                    rewriting:
+                      srs:
+                        domain: srs.example.com
+                        secret: srs
+                        zones: [default, returned]
+                        ownDomains: [example.com, "*.example.com", shop.example, free.example]
+                      addresses:
+                        - { match: "*@alias.shop.example", replace: "*@example.com" }
+                      headers:
+                        - { senderDomains: rule.shop.example, set: { From: boss@example.com } }
+                      copies:
+                        - { to: archive@example.net, senderDomains: copied.shop.example }
+                    hooks:
+                      scripts:
+                        edit:
+                          code: |
+                            function headers(message) {
+                              if (message.header('X-From')) message.setHeader('From', message.header('X-From'));
+                              if (message.header('X-Second')) message.addHeader('From', message.header('X-Second'));
+                              if (message.header('X-Key')) message.signWith(message.header('X-Key'), 's1');
+                            }
+                    """);
     node.setSecret("srs", "tops3cr3t");
     dkim =
         new DkimSignatures(
@@ -115,11 +115,10 @@ class SigningTest {
         .smtp(
             "name: open, allow: [127.0.0.1], xclient: [127.0.0.1], auth: { required: false, allowPlaintext: true }")
         .smtp("name: strict, auth: { anyDomain: false }")
-        .script(
-            point ->
-                point.argument().startsWith("unknown@")
-                    ? SinkAction.reply("550 5.1.1 No such user")
-                    : SinkAction.PROCEED);
+        .script(point ->
+            point.argument().startsWith("unknown@")
+                ? SinkAction.reply("550 5.1.1 No such user")
+                : SinkAction.PROCEED);
   }
 
   private static Path usersFile(Path directory) throws IOException {
@@ -464,13 +463,12 @@ class SigningTest {
             json,
             "/resend/emails/batch",
             "[" + json + "]")
-        .forEach(
-            (path, body) -> {
-              HttpResponse<String> refusal = submit("plain", path, body);
-              assertThat(refusal.body()).as(path).contains("is reserved");
-              assertThat(refusal.statusCode()).as(path).isLessThan(500);
-              assertThat(submit("corp", path, body).statusCode()).as(path).isIn(200, 202);
-            });
+        .forEach((path, body) -> {
+          HttpResponse<String> refusal = submit("plain", path, body);
+          assertThat(refusal.body()).as(path).contains("is reserved");
+          assertThat(refusal.statusCode()).as(path).isLessThan(500);
+          assertThat(submit("corp", path, body).statusCode()).as(path).isIn(200, 202);
+        });
   }
 
   @Test

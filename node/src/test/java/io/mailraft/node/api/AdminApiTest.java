@@ -117,7 +117,8 @@ class AdminApiTest {
     String body =
         """
         {"target": {"domain": "example.net"},
-         "author": "somebody else", "reason": "100 %% + \\u00e4"}"""
+         "author": "somebody else", "reason": "100 %% + \\u00e4"}\
+        """
             .replace("%%", "%");
     HttpResponse<String> answer =
         openApi.checked(
@@ -171,7 +172,8 @@ class AdminApiTest {
   void operators_read_the_audit_log_without_requests() throws Exception {
     String suspension =
         """
-        {"target": {"domain": "audited.example"}, "reason": "test"}""";
+        {"target": {"domain": "audited.example"}, "reason": "test"}\
+        """;
     assertThat(call("operator", "POST", "/v1/admin/suspensions", suspension).statusCode())
         .isEqualTo(200);
     String path = "/v1/admin/audit";

@@ -62,7 +62,8 @@ class ResendApiTest extends SendApiCase {
               replyTo: "help@example.com", subject: "by resend", html: "<p>Hello</p>",
               tags: [{ name: "category", value: "order" }], headers: { "X-Entity-Ref-ID": "17" },
               attachments: [{ filename: "a.txt", content: Buffer.from("inside"), contentType: "text/plain" }],
-            })""",
+            })\
+            """,
             "resend.emails.get(id())");
     assertThat(results.at("/0/error").isNull()).as(results.toString()).isTrue();
     Await.until(TIMEOUT, "the email", () -> arrived("Subject: by resend").size() == 1);
@@ -96,7 +97,8 @@ class ResendApiTest extends SendApiCase {
             resend.emails.send({
               from: "shop@example.com", to: "ada@example.net", subject: "later", text: "Hello",
               scheduledAt: new Date(Date.now() + 86400000).toISOString(),
-            })""",
+            })\
+            """,
             "resend.emails.get(id())",
             "resend.emails.cancel(id())",
             "resend.emails.get(id())",

@@ -94,11 +94,11 @@ final class ResendLibrariesTest {
                     "unknown@example.net", SinkAction.reply("550 5.1.1 No such user")))
             .start(
                 """
-    quotas: { senderDomains: { limited.example: { messages: 3/day } } }
-    webhooks:
-      endpoints:
-        app: { url: "http://127.0.0.1:%d/", format: resend, secret: hook, tags: ["kind:hook"], allowedNetworks: [127.0.0.0/8] }
-    """
+                quotas: { senderDomains: { limited.example: { messages: 3/day } } }
+                webhooks:
+                  endpoints:
+                    app: { url: "http://127.0.0.1:%d/", format: resend, secret: hook, tags: ["kind:hook"], allowedNetworks: [127.0.0.0/8] }
+                """
                     .formatted(application.getAddress().getPort()));
     node.setSecret("hook", SECRET);
   }
@@ -336,11 +336,12 @@ final class ResendLibrariesTest {
             "node",
             "-e",
             """
-    const resend = new (require("resend").Resend)("re_123");
-    for (const { payload, ...headers } of %s) {
-      const { type, data } = resend.webhooks.verify({ payload, headers, webhookSecret: "%s" });
-      console.log(type, data.email_id, data.to.join(), data.tags.kind, data.bounce?.type ?? "-");
-    }"""
+            const resend = new (require("resend").Resend)("re_123");
+            for (const { payload, ...headers } of %s) {
+              const { type, data } = resend.webhooks.verify({ payload, headers, webhookSecret: "%s" });
+              console.log(type, data.email_id, data.to.join(), data.tags.kind, data.bounce?.type ?? "-");
+            }\
+            """
                 .formatted(JSON.writeValueAsString(WEBHOOKS), SECRET));
 
     assertThat(events.lines())

@@ -64,11 +64,10 @@ class SendApiTest extends SendApiCase {
       repeats.add(post(MESSAGES, same, "Idempotency-Key", "once"));
     }
     assertThat(repeats)
-        .allSatisfy(
-            repeat -> {
-              assertThat(repeat.statusCode()).isEqualTo(202);
-              assertThat(repeat.body()).isEqualTo(first.body());
-            });
+        .allSatisfy(repeat -> {
+          assertThat(repeat.statusCode()).isEqualTo(202);
+          assertThat(repeat.body()).isEqualTo(first.body());
+        });
     HttpResponse<String> other =
         post(MESSAGES, message("another one", ""), "Idempotency-Key", "once");
     assertThat(other.statusCode()).isEqualTo(422);
@@ -364,14 +363,13 @@ class SendApiTest extends SendApiCase {
     CompletableFuture<Void> attempt = new CompletableFuture<>();
     CompletableFuture<SinkAction> reply = new CompletableFuture<>();
     node.inbox()
-        .setScript(
-            point -> {
-              if (point.stage() != SessionStage.RCPT || !point.argument().startsWith("slow@")) {
-                return SinkAction.PROCEED;
-              }
-              attempt.complete(null);
-              return reply.join();
-            });
+        .setScript(point -> {
+          if (point.stage() != SessionStage.RCPT || !point.argument().startsWith("slow@")) {
+            return SinkAction.PROCEED;
+          }
+          attempt.complete(null);
+          return reply.join();
+        });
     String id = id(post(MESSAGES, message("attempted", "").replace("ada@", "slow@")));
     try {
       Await.until(TIMEOUT, "the attempt", attempt::isDone);
@@ -533,11 +531,10 @@ class SendApiTest extends SendApiCase {
     assertThat(openApi.checkExamples()).isGreaterThan(calls.size());
     assertThat(openApi.closedObjects()).isEmpty();
     assertThat(openApi.operations().values())
-        .allSatisfy(
-            operation -> {
-              assertThat(operation.get("tags")).hasSize(1);
-              assertThat(operation.path("operationId").asText()).isNotEmpty();
-            });
+        .allSatisfy(operation -> {
+          assertThat(operation.get("tags")).hasSize(1);
+          assertThat(operation.path("operationId").asText()).isNotEmpty();
+        });
   }
 
   @Test
@@ -547,12 +544,11 @@ class SendApiTest extends SendApiCase {
       openApi
           .operation("get " + path)
           .get("parameters")
-          .forEach(
-              parameter -> {
-                if (parameter.get("in").asText().equals("query")) {
-                  names.add(parameter.get("name").asText());
-                }
-              });
+          .forEach(parameter -> {
+            if (parameter.get("in").asText().equals("query")) {
+              names.add(parameter.get("name").asText());
+            }
+          });
       assertThat(get(path, "0".repeat(18), "?unknown=1").body())
           .contains("this call has " + String.join(", ", names) + "\"");
     }

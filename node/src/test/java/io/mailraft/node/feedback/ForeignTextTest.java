@@ -43,13 +43,13 @@ class ForeignTextTest {
         TestNode.in(directory)
             .start(
                 """
-        delivery: { retry: [1s] }
-        zones: { default: { $SINK } }
-        receivers:
-          default:
-            automation: [{ when: ip_blocklisted, times: 2, do: pause_source }]
-        suppression: { unknownRecipients: 90d }
-        """);
+                delivery: { retry: [1s] }
+                zones: { default: { $SINK } }
+                receivers:
+                  default:
+                    automation: [{ when: ip_blocklisted, times: 2, do: pause_source }]
+                suppression: { unknownRecipients: 90d }
+                """);
   }
 
   @AfterAll

@@ -92,26 +92,25 @@ class IncomingReportsTest {
     node =
         TestNode.in(directory)
             .http("anonymous: [send, read, operate]")
-            .script(
-                point ->
-                    point.stage() == SessionStage.RCPT && point.argument().startsWith("nobody")
-                        ? SinkAction.reply("550 5.1.1 <" + point.argument() + ">: No such user")
-                        : SinkAction.PROCEED)
+            .script(point ->
+                point.stage() == SessionStage.RCPT && point.argument().startsWith("nobody")
+                    ? SinkAction.reply("550 5.1.1 <" + point.argument() + ">: No such user")
+                    : SinkAction.PROCEED)
             .start(
                 """
-        reportListener: { $LISTEN }
-        zones:
-          default: { $SINK }
-          plain: { $SINK, recipientDomains: [plain.example] }
-          forwarded: { $SINK, senderDomains: [elsewhere.example] }
-        reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [default], trusted: [fbl.example.net] }
-        senders:
-          automation:
-            - { when: complaints, above: 10%, minimum: 8, do: suspend }
-            - { when: unknown_recipients, above: 10%, minimum: 8, do: suspend }
-        rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com } }
-        suppression: { unknownRecipients: 90d, complaints: 365d }
-        """);
+                reportListener: { $LISTEN }
+                zones:
+                  default: { $SINK }
+                  plain: { $SINK, recipientDomains: [plain.example] }
+                  forwarded: { $SINK, senderDomains: [elsewhere.example] }
+                reports: { domain: bounces.example.com, postmaster: postmaster@example.com, zones: [default], trusted: [fbl.example.net] }
+                senders:
+                  automation:
+                    - { when: complaints, above: 10%, minimum: 8, do: suspend }
+                    - { when: unknown_recipients, above: 10%, minimum: 8, do: suspend }
+                rewriting: { srs: { domain: srs.example.com, secret: srs, ownDomains: example.com } }
+                suppression: { unknownRecipients: 90d, complaints: 365d }
+                """);
     cluster = adminStub(ClusterGrpc.ClusterBlockingStub.class);
     KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
     reporter =
@@ -407,10 +406,9 @@ class IncomingReportsTest {
         "mail to the postmaster",
         () ->
             node.inbox().messages().stream()
-                .anyMatch(
-                    message ->
-                        new String(message.content(), StandardCharsets.UTF_8)
-                            .contains("Please stop this.")));
+                .anyMatch(message ->
+                    new String(message.content(), StandardCharsets.UTF_8)
+                        .contains("Please stop this.")));
     assertThat(report("forwarded", "postmaster@bounces.example.com", path)).startsWith("250 ");
     assertThat(get("/v1/messages/" + id + "/events")).containsOnlyOnce("complained");
   }
@@ -544,24 +542,24 @@ class IncomingReportsTest {
   private static String complaint(String message) {
     String header = message.substring(0, message.indexOf("\r\n\r\n"));
     return """
-        From: feedback@fbl.example.net
-        Date: Sat, 31 Jan 2026 10:00:00 +0000
-        Message-ID: <1@fbl.example.net>
-        Subject: FW: %s
-        Content-Type: multipart/report; report-type=feedback-report; boundary=b
+    From: feedback@fbl.example.net
+    Date: Sat, 31 Jan 2026 10:00:00 +0000
+    Message-ID: <1@fbl.example.net>
+    Subject: FW: %s
+    Content-Type: multipart/report; report-type=feedback-report; boundary=b
 
-        --b
-        Content-Type: message/feedback-report
+    --b
+    Content-Type: message/feedback-report
 
-        Feedback-Type: abuse
+    Feedback-Type: abuse
 
-        --b
-        Content-Type: text/rfc822-headers
+    --b
+    Content-Type: text/rfc822-headers
 
-        %s
+    %s
 
-        --b--
-        """
+    --b--
+    """
         .replace("\n", "\r\n")
         .formatted(field(header, "Subject"), header.replaceAll("[^\\s<]+@[^\\s>]+", "redacted"));
   }
@@ -725,11 +723,10 @@ class IncomingReportsTest {
                 && !actions("resets").isEmpty());
     for (String account : List.of("resets", "spam", "forged")) {
       assertThat(actions(account))
-          .allSatisfy(
-              action ->
-                  assertThat(action)
-                      .startsWith("alert ")
-                      .contains("suspend did not start", "reports.trusted"));
+          .allSatisfy(action ->
+              assertThat(action)
+                  .startsWith("alert ")
+                  .contains("suspend did not start", "reports.trusted"));
     }
     assertThat(actions("resets")).singleElement().asString().contains("1 of 8 deliveries");
 
@@ -750,9 +747,8 @@ class IncomingReportsTest {
         "the suspension",
         () ->
             actions("spam").stream()
-                .anyMatch(
-                    action ->
-                        action.startsWith("suspend ") && action.contains("2 of 8 deliveries")));
+                .anyMatch(action ->
+                    action.startsWith("suspend ") && action.contains("2 of 8 deliveries")));
     assertThat(actions("resets")).hasSize(1);
     assertThat(actions("forged")).allMatch(action -> action.startsWith("alert "));
     assertThat(

@@ -63,12 +63,12 @@ class NotificationsTest {
             .script(NotificationsTest::reply)
             .start(
                 """
-        zones:
-          default: { $SINK }
-          reports: { $SINK, senderDomains: [reports.example.com] }
-        notifications: { delayAfter: 2s }
-        mailerDaemon: { address: mailer-daemon@reports.example.com, postmaster: help@example.com }
-        """);
+                zones:
+                  default: { $SINK }
+                  reports: { $SINK, senderDomains: [reports.example.com] }
+                notifications: { delayAfter: 2s }
+                mailerDaemon: { address: mailer-daemon@reports.example.com, postmaster: help@example.com }
+                """);
   }
 
   @AfterAll

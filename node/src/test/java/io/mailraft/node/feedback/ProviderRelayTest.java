@@ -61,29 +61,27 @@ final class ProviderRelayTest {
             .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
             .start(
                 """
-    zones:
-      default: { host: 127.0.0.1, port: %d }
-      application: { recipientDomains: [application.example], %s }
-      person: { recipientDomains: [person.example], %s }
-      wrong: { recipientDomains: [wrong.example], %s }
-      provider: { recipientDomains: [provider.example], host: 127.0.0.1, port: %d, dkim: false, notificationSender: bounces@example.com }
-      old: { recipientDomains: [old.example, "b\u00fccher.example"], host: 127.0.0.1, port: %d }
-    """
+                zones:
+                  default: { host: 127.0.0.1, port: %d }
+                  application: { recipientDomains: [application.example], %s }
+                  person: { recipientDomains: [person.example], %s }
+                  wrong: { recipientDomains: [wrong.example], %s }
+                  provider: { recipientDomains: [provider.example], host: 127.0.0.1, port: %d, dkim: false, notificationSender: bounces@example.com }
+                  old: { recipientDomains: [old.example, "b\u00fccher.example"], host: 127.0.0.1, port: %d }
+                """
                     .formatted(
-                        sink(
-                            point ->
-                                point.argument().startsWith("unknown@")
-                                    ? SinkAction.reply("550 5.1.1 Unbekannter Empf\u00e4nger")
-                                    : SinkAction.PROCEED),
+                        sink(point ->
+                            point.argument().startsWith("unknown@")
+                                ? SinkAction.reply("550 5.1.1 Unbekannter Empf\u00e4nger")
+                                : SinkAction.PROCEED),
                         login.formatted(
                             "client", "application, scope: 'https://mail.example/.default'"),
                         login.formatted("client", "person, refreshTokenSecret: refresh"),
                         login.formatted("wrong", "application"),
-                        sink(
-                            point ->
-                                point.stage() == SessionStage.MAIL && point.argument().isEmpty()
-                                    ? SinkAction.reply("501 Invalid MAIL FROM address")
-                                    : SinkAction.PROCEED),
+                        sink(point ->
+                            point.stage() == SessionStage.MAIL && point.argument().isEmpty()
+                                ? SinkAction.reply("501 Invalid MAIL FROM address")
+                                : SinkAction.PROCEED),
                         sink(SinkScript.at(SessionStage.EHLO, SinkAction.reply("502 Only HELO")))));
     node.setSecret("client", "a&b c");
     node.setSecret("wrong", "s3cret");
@@ -234,19 +232,18 @@ final class ProviderRelayTest {
   void greylisting_does_not_use_up_a_day_of_a_warm_up(@TempDir Path directory) throws Exception {
     Set<String> seen = ConcurrentHashMap.newKeySet();
     int port =
-        sink(
-            point ->
-                point.stage() == SessionStage.RCPT && seen.add(point.argument())
-                    ? SinkAction.reply("451 4.7.1 Greylisted")
-                    : SinkAction.PROCEED);
+        sink(point ->
+            point.stage() == SessionStage.RCPT && seen.add(point.argument())
+                ? SinkAction.reply("451 4.7.1 Greylisted")
+                : SinkAction.PROCEED);
     try (TestNode warming =
         TestNode.in(directory)
             .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
             .start(
                 """
-    delivery: { retry: [1s] }
-    zones: { default: { host: 127.0.0.1, port: %d, pool: [{ node: n1, warmup: { start: %s, perDay: [2, 2] } }] } }
-    """
+                delivery: { retry: [1s] }
+                zones: { default: { host: 127.0.0.1, port: %d, pool: [{ node: n1, warmup: { start: %s, perDay: [2, 2] } }] } }
+                """
                     .formatted(port, LocalDate.now(ZoneOffset.UTC)))) {
       for (String recipient : List.of("a@warming.example", "b@warming.example")) {
         warming.smtp().submit("ann@example.com", "", recipient, MESSAGE);

@@ -106,28 +106,28 @@ class RefusingReceiverTest {
             .node("addresses: [127.0.0.1, %s]".formatted(NEW_ADDRESS))
             .start(
                 """
-        delivery: { retry: [1s] }
-        zones:
-          limited: { host: %s, port: %d, recipientDomains: [limited.example] }
-          blocking: { host: %s, port: %d, recipientDomains: [blocking.example] }
-          closed: { host: %s, port: %d, recipientDomains: [closed.example] }
-          warming:
-            host: %s
-            port: %d
-            recipientDomains: [warming.example]
-            pool: [{ address: %s, warmup: { start: %s, perDay: [2, 2], overflow: open } }]
-          open: { host: %s, port: %d }
-          shared: { host: %s, port: %d, recipientDomains: [hosted.example, neighbor.example] }
-        receivers:
-          hosted.example:
-            automation: [{ when: ip_blocklisted, do: pause_source, for: 5s }]
-          limited.example:
-            automation: [{ when: temporary_system, times: 5, within: 10s, do: slow_down, for: 4s }]
-          blocking.example:
-            automation: [{ when: ip_blocklisted, do: pause_source, for: 1h }]
-          closed.example:
-            automation: [{ when: temporary_system, times: 3, do: change_zone, zone: open }]
-        """
+                delivery: { retry: [1s] }
+                zones:
+                  limited: { host: %s, port: %d, recipientDomains: [limited.example] }
+                  blocking: { host: %s, port: %d, recipientDomains: [blocking.example] }
+                  closed: { host: %s, port: %d, recipientDomains: [closed.example] }
+                  warming:
+                    host: %s
+                    port: %d
+                    recipientDomains: [warming.example]
+                    pool: [{ address: %s, warmup: { start: %s, perDay: [2, 2], overflow: open } }]
+                  open: { host: %s, port: %d }
+                  shared: { host: %s, port: %d, recipientDomains: [hosted.example, neighbor.example] }
+                receivers:
+                  hosted.example:
+                    automation: [{ when: ip_blocklisted, do: pause_source, for: 5s }]
+                  limited.example:
+                    automation: [{ when: temporary_system, times: 5, within: 10s, do: slow_down, for: 4s }]
+                  blocking.example:
+                    automation: [{ when: ip_blocklisted, do: pause_source, for: 1h }]
+                  closed.example:
+                    automation: [{ when: temporary_system, times: 3, do: change_zone, zone: open }]
+                """
                     .formatted(
                         LIMITED,
                         sinks.get(0).port(),
@@ -185,8 +185,8 @@ class RefusingReceiverTest {
             .post(
                 "/v1/messages",
                 """
-                        {"from": "shop@example.com", "to": "%s", "subject": "Hello", "text": "Hello"}
-                        """
+                {"from": "shop@example.com", "to": "%s", "subject": "Hello", "text": "Hello"}
+                """
                     .formatted(to));
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     return answer.body();

@@ -48,13 +48,12 @@ class ReturnedMailTest {
         TestNode.in(directory)
             .clock(InstantSource.offset(InstantSource.system(), toNoon))
             .http("auth: { required: true }, allow: [127.0.0.1]")
-            .script(
-                point ->
-                    point.argument().startsWith("gone")
-                        ? SinkAction.reply("550 5.1.1 No such user")
-                        : point.argument().contains("@stuck.example")
-                            ? SinkAction.reply("451 4.2.0 Mailbox is busy")
-                            : SinkAction.PROCEED)
+            .script(point ->
+                point.argument().startsWith("gone")
+                    ? SinkAction.reply("550 5.1.1 No such user")
+                    : point.argument().contains("@stuck.example")
+                        ? SinkAction.reply("451 4.2.0 Mailbox is busy")
+                        : SinkAction.PROCEED)
             .start(
                 """
                 reportListener: { $LISTEN }

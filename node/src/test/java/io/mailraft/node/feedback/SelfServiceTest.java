@@ -59,21 +59,18 @@ class SelfServiceTest {
   @BeforeAll
   void start(@TempDir Path directory) throws Exception {
     receiver = new WebhookReceiver();
-    receiver.script(
-        request ->
-            Answer.of(
-                request.body().contains("poison") && request.path().equals("/strict") ? 422 : 200));
+    receiver.script(request ->
+        Answer.of(
+            request.body().contains("poison") && request.path().equals("/strict") ? 422 : 200));
     node =
         TestNode.in(directory)
             .http("auth: { required: false, anyDomain: false }, anonymous: [send, read, operate]")
-            .script(
-                point ->
-                    switch (point.stage() == SessionStage.RCPT ? point.argument() : "") {
-                      case "unknown@example.net" -> SinkAction.reply("550 5.1.1 No such user");
-                      case "spam@example.net" ->
-                          SinkAction.reply("550 5.7.1 Message rejected as spam");
-                      default -> SinkAction.PROCEED;
-                    })
+            .script(point ->
+                switch (point.stage() == SessionStage.RCPT ? point.argument() : "") {
+                  case "unknown@example.net" -> SinkAction.reply("550 5.1.1 No such user");
+                  case "spam@example.net" -> SinkAction.reply("550 5.7.1 Message rejected as spam");
+                  default -> SinkAction.PROCEED;
+                })
             .start();
     node.setSecret("signing", StandardWebhooks.newSecret());
     apply("");
@@ -88,12 +85,12 @@ class SelfServiceTest {
   private void apply(String endpoints) throws Exception {
     String document =
         """
-    notifications: { default: [] }
-    selfService: { maxKeys: 5, maxWebhooks: 3, allowedNetworks: [127.0.0.1/32] }
-    webhooks:
-      endpoints:
-        operator: { url: "%s", secret: signing, headerFields: [X-Operator], accounts: [shop], allowedNetworks: [127.0.0.1/32] }
-    """
+        notifications: { default: [] }
+        selfService: { maxKeys: 5, maxWebhooks: 3, allowedNetworks: [127.0.0.1/32] }
+        webhooks:
+          endpoints:
+            operator: { url: "%s", secret: signing, headerFields: [X-Operator], accounts: [shop], allowedNetworks: [127.0.0.1/32] }
+        """
                 .formatted(receiver.url("/operator"))
             + endpoints;
     node.apply(document);
@@ -190,21 +187,19 @@ class SelfServiceTest {
     var _ = send(shop, "spam@example.net", "own");
 
     assertThat(awaitEvents("/shop", 4))
-        .allSatisfy(
-            event -> {
-              assertThat(
-                      Stream.of("account", "from", "subject", "messageId", "priority")
-                          .map(name -> event.path(name).asText()))
-                  .containsExactly("shop", "shop@example.com", "own", "<1@example.com>", "low");
-              assertThat(event.get("headers").toString()).isEqualTo("{\"x-order\":\"17\"}");
-            })
-        .extracting(
-            event ->
-                event.get("type").asText()
-                    + " "
-                    + event.get("recipient").asText()
-                    + " "
-                    + event.path("permanent").asText())
+        .allSatisfy(event -> {
+          assertThat(
+                  Stream.of("account", "from", "subject", "messageId", "priority")
+                      .map(name -> event.path(name).asText()))
+              .containsExactly("shop", "shop@example.com", "own", "<1@example.com>", "low");
+          assertThat(event.get("headers").toString()).isEqualTo("{\"x-order\":\"17\"}");
+        })
+        .extracting(event ->
+            event.get("type").asText()
+                + " "
+                + event.get("recipient").asText()
+                + " "
+                + event.path("permanent").asText())
         .containsExactlyInAnyOrder(
             "accepted unknown@example.net ",
             "accepted spam@example.net ",
@@ -213,13 +208,12 @@ class SelfServiceTest {
     assertThat(awaitEvents("/operator", 1).getFirst().get("headers").toString())
         .isEqualTo("{\"x-operator\":\"o\"}");
     assertThat(awaitEvents("/listmonk", 2))
-        .extracting(
-            event ->
-                event.get("email").asText()
-                    + " "
-                    + event.get("type").asText()
-                    + " "
-                    + event.get("campaign_uuid").asText())
+        .extracting(event ->
+            event.get("email").asText()
+                + " "
+                + event.get("type").asText()
+                + " "
+                + event.get("campaign_uuid").asText())
         .containsExactlyInAnyOrder(
             "unknown@example.net hard " + CAMPAIGN, "spam@example.net soft " + CAMPAIGN);
     assertThat(request("/listmonk").headers()).containsEntry("authorization", "Basic YTpi");
@@ -421,10 +415,9 @@ class SelfServiceTest {
     try (WebhookReceiver many = new WebhookReceiver()) {
       apply(
           IntStream.range(0, endpoints)
-              .mapToObj(
-                  i ->
-                      "    e%d: { url: \"%s\", secret: signing, events: delivered,%s allowedNetworks: [127.0.0.1/32] }\n"
-                          .formatted(i, many.url("/" + i), i % 2 == 0 ? " accounts: popular," : ""))
+              .mapToObj(i ->
+                  "    e%d: { url: \"%s\", secret: signing, events: delivered,%s allowedNetworks: [127.0.0.1/32] }\n"
+                      .formatted(i, many.url("/" + i), i % 2 == 0 ? " accounts: popular," : ""))
               .collect(Collectors.joining()));
       awaitAll(many, endpoints, List.of(send(key, "ada@example.net", "first")));
       double before = eventsRead();

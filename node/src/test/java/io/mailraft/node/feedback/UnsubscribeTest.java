@@ -68,11 +68,11 @@ class UnsubscribeTest {
         TestNode.in(directory)
             .start(
                 """
-        unsubscribeListener:
-          listen: "127.0.0.1:%1$d"
-          tls: { certificate: %2$s/certificate.pem, key: %2$s/key.pem }
-        unsubscribe: { url: "https://unsubscribe.example.com/u/" }
-        """
+                unsubscribeListener:
+                  listen: "127.0.0.1:%1$d"
+                  tls: { certificate: %2$s/certificate.pem, key: %2$s/key.pem }
+                unsubscribe: { url: "https://unsubscribe.example.com/u/" }
+                """
                     .formatted(port, directory));
     dkim = new DkimSignatures(node, "example.com");
     node.setOwners("example.com", "*");

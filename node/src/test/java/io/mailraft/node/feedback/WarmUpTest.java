@@ -107,7 +107,8 @@ class WarmUpTest {
             .post(
                 "/v1/messages",
                 """
-                {"from": "shop@example.com", "to": [%s], "subject": "Hello", "text": "Hello"}"""
+                {"from": "shop@example.com", "to": [%s], "subject": "Hello", "text": "Hello"}\
+                """
                     .formatted(to));
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
     return answer.body().replaceFirst("(?s).*?\"id\": ?\"([^\"]+)\".*", "$1");

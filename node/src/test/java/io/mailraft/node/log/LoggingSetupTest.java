@@ -75,12 +75,11 @@ class LoggingSetupTest {
     assertThat(line).endsWith(" seq=7 from=\"\" zone=default\n");
     assertThat(line.chars().filter(c -> c == '\n').count()).isEqualTo(1);
     assertThat(line.strip().chars())
-        .noneMatch(
-            c ->
-                Character.isISOControl(c)
-                    || c == 0x2028
-                    || c == 0x202e
-                    || (c >= 0xd800 && c <= 0xdfff));
+        .noneMatch(c ->
+            Character.isISOControl(c)
+                || c == 0x2028
+                || c == 0x202e
+                || (c >= 0xd800 && c <= 0xdfff));
     assertThat(line).contains(" INFO  Some 550 no\\r\\n2026").contains("reply=\"550 no\\r\\n");
     assertThat(line).contains("\\\"x\\\" \\ud800\"");
   }

@@ -703,9 +703,8 @@ final class ForeignParsers {
                 "reply-classifier",
                 text ->
                     SmtpReply.find(text)
-                        .map(
-                            reply ->
-                                new RuleClassifier().classify("mx.example", reply.in(ANSWERED))))
+                        .map(reply ->
+                            new RuleClassifier().classify("mx.example", reply.in(ANSWERED))))
             .covers("SmtpReply RuleClassifier EnvelopeMarker FormMarker")
             .upTo(8_000)
             .example("550 5.1.1 <a@example.com>: User unknown")

@@ -51,12 +51,11 @@ class ParserFuzzTest {
   /** Only fuzzing uses the shapes, because {@link ParserGrowthTest} already runs them. */
   private static Stream<Arguments> seeds(Function<Shape, byte[]> form) {
     return ForeignParsers.ALL.stream()
-        .flatMap(
-            parser ->
-                Stream.concat(
-                        Stream.of(parser.exampleBytes()),
-                        isFuzzing() ? parser.allShapes().stream().map(form) : Stream.empty())
-                    .map(bytes -> new Input(parser, bytes).toSeed()));
+        .flatMap(parser ->
+            Stream.concat(
+                    Stream.of(parser.exampleBytes()),
+                    isFuzzing() ? parser.allShapes().stream().map(form) : Stream.empty())
+                .map(bytes -> new Input(parser, bytes).toSeed()));
   }
 
   static Stream<Arguments> inputs() {
@@ -85,12 +84,11 @@ class ParserFuzzTest {
     Optional<String> violation =
         Input.of(data)
             .filter(input -> input.bytes().length <= SHAPE_BYTES_MAX)
-            .flatMap(
-                input ->
-                    GrowthCheck.violation(
-                        input.parser(),
-                        new Shape(new String(input.bytes(), UTF_8)),
-                        Math.min(MEASURED_BYTES_MAX, input.parser().bytesMax())));
+            .flatMap(input ->
+                GrowthCheck.violation(
+                    input.parser(),
+                    new Shape(new String(input.bytes(), UTF_8)),
+                    Math.min(MEASURED_BYTES_MAX, input.parser().bytesMax())));
     assertThat(violation).isEmpty();
   }
 }

@@ -95,10 +95,9 @@ class ParserListTest {
   void i13_each_name_in_the_list_is_exactly_one_class() {
     assertThat(
             named().stream()
-                .filter(
-                    end ->
-                        sources.keySet().stream().filter(name -> name.endsWith("." + end)).count()
-                            != 1))
+                .filter(end ->
+                    sources.keySet().stream().filter(name -> name.endsWith("." + end)).count()
+                        != 1))
         .isEmpty();
     assertThat(ForeignParsers.ALL).extracting(ForeignParser::name).doesNotHaveDuplicates();
   }

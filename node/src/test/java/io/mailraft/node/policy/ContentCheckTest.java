@@ -68,15 +68,15 @@ class ContentCheckTest {
                         .substring(document.indexOf("hooks:"))
                         .replace("8895", String.valueOf(port(example)))
                     + """
-                    gone: { milter: "127.0.0.1:1", dryRun: true }
-                    tried: { milter: "127.0.0.1:%1$d", dryRun: true }
-                    scripted: { milter: "127.0.0.1:%1$d", skipAboveBytes: 1MiB }
-                    dkim: { milter: "127.0.0.1:%2$d" }
-                    broken: { rspamd: "http://127.0.0.1:%3$d/", timeout: 1s, listeners: second }
-                    down: { milter: "127.0.0.1:1", listeners: third }
-                    ignored: { milter: "127.0.0.1:1", onError: continue }
-                    elsewhere: { milter: "127.0.0.1:1", zones: other }
-                """
+                        gone: { milter: "127.0.0.1:1", dryRun: true }
+                        tried: { milter: "127.0.0.1:%1$d", dryRun: true }
+                        scripted: { milter: "127.0.0.1:%1$d", skipAboveBytes: 1MiB }
+                        dkim: { milter: "127.0.0.1:%2$d" }
+                        broken: { rspamd: "http://127.0.0.1:%3$d/", timeout: 1s, listeners: second }
+                        down: { milter: "127.0.0.1:1", listeners: third }
+                        ignored: { milter: "127.0.0.1:1", onError: continue }
+                        elsewhere: { milter: "127.0.0.1:1", zones: other }
+                    """
                         .formatted(port(milter), openDkim.port(), rspamd.port()));
     mail = new SampleMail(node);
   }
@@ -219,11 +219,10 @@ class ContentCheckTest {
   })
   void unusual_senders_are_checked(String sender, String header) throws Exception {
     List<String> senders = new CopyOnWriteArrayList<>();
-    rspamd.answer(
-        exchange -> {
-          senders.add(exchange.getRequestHeaders().getFirst("From"));
-          BrokenRspamd.answerOf(200, ACCEPT).send(exchange);
-        });
+    rspamd.answer(exchange -> {
+      senders.add(exchange.getRequestHeaders().getFirst("From"));
+      BrokenRspamd.answerOf(200, ACCEPT).send(exchange);
+    });
     assertThat(mail.send(node.smtp("second"), sender, "Text\r\n", List.of())).startsWith("250 ");
     assertThat(senders).containsExactly(header);
   }
@@ -232,11 +231,10 @@ class ContentCheckTest {
   void mail_is_deferred_after_an_error() throws Exception {
     rspamd.answer(500, ACCEPT);
     assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
-    rspamd.answer(
-        exchange -> {
-          exchange.sendResponseHeaders(200, 1000);
-          exchange.getResponseBody().write('{');
-        });
+    rspamd.answer(exchange -> {
+      exchange.sendResponseHeaders(200, 1000);
+      exchange.getResponseBody().write('{');
+    });
     assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
   }
 
@@ -248,15 +246,14 @@ class ContentCheckTest {
 
   @Test
   void mail_is_deferred_after_the_timeout() throws Exception {
-    rspamd.answer(
-        exchange -> {
-          exchange.sendResponseHeaders(200, 0);
-          try {
-            end.await();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    rspamd.answer(exchange -> {
+      exchange.sendResponseHeaders(200, 0);
+      try {
+        end.await();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
     assertThat(mail.send(node.smtp("second"), "Text\r\n")).isEqualTo(UNAVAILABLE);
     rspamd.answer(200, ACCEPT);
     assertThat(mail.send(node.smtp("second"), "Text\r\n")).startsWith("250 ");

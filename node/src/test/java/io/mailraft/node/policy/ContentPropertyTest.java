@@ -50,14 +50,14 @@ final class ContentPropertyTest {
                 .smtp("name: first, hostname: relay.example.com, auth: { required: false }")
                 .start(
                     """
-      zones:
-        default: { host: 127.0.0.1, port: %d }
-        old: { host: 127.0.0.1, port: %d, recipientDomains: [7.example] }
-      rewriting:
-        footer: { text: "J\u00f6rg \u2013 5 \u20ac" }
-        headers:
-          - { remove: [X-Remove], add: { X-Added: "Gr\u00fc\u00dfe" }, set: { Subject: "[K\u00f6ln] {value}" } }
-      """
+                    zones:
+                      default: { host: 127.0.0.1, port: %d }
+                      old: { host: 127.0.0.1, port: %d, recipientDomains: [7.example] }
+                    rewriting:
+                      footer: { text: "J\u00f6rg \u2013 5 \u20ac" }
+                      headers:
+                        - { remove: [X-Remove], add: { X-Added: "Gr\u00fc\u00dfe" }, set: { Subject: "[K\u00f6ln] {value}" } }
+                    """
                         .formatted(modern.port(), old.port()))) {
       String record = node.addDkimKey("example.com", "2026", KEY);
       assertThat(record).endsWith("p=11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=");

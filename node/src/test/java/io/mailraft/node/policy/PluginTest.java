@@ -65,20 +65,18 @@ final class PluginTest {
       for (int i = 0; i < CLIENTS; i++) {
         int number = i;
         load.add(
-            clients.submit(
-                () -> {
-                  for (int j = 0; j < MESSAGES; j++) {
-                    String task = TASKS.get((number + j) % TASKS.size());
-                    String mark = "<m" + number + "-" + j + ">";
-                    SmtpClientSession.Reply reply =
-                        node.smtp()
-                            .send("ann@example.com", TO, "Subject: " + mark, "X-Do: " + task);
-                    assertThat(reply.code()).as(reply.text()).isIn(250, 451);
-                    (reply.code() == 250 ? accepted : refused).add(mark);
-                  }
-                  running.decrementAndGet();
-                  return null;
-                }));
+            clients.submit(() -> {
+              for (int j = 0; j < MESSAGES; j++) {
+                String task = TASKS.get((number + j) % TASKS.size());
+                String mark = "<m" + number + "-" + j + ">";
+                SmtpClientSession.Reply reply =
+                    node.smtp().send("ann@example.com", TO, "Subject: " + mark, "X-Do: " + task);
+                assertThat(reply.code()).as(reply.text()).isIn(250, 451);
+                (reply.code() == 250 ? accepted : refused).add(mark);
+              }
+              running.decrementAndGet();
+              return null;
+            }));
       }
       int others = 0;
       while (running.get() > 0 && load.stream().noneMatch(Future::isDone)) {

@@ -34,15 +34,15 @@ class RspamdCheckTest {
             .smtp("name: first")
             .start(
                 """
-            hooks: { checks: {
-              spam: {
-                rspamd: "%1$s",
-                secretHeaders: { Password: rspamd },
-                headers: { MTA-Tag: first },
-                actions: { greylist: "header X-Odd: 1" }
-              }
-            } }
-            """
+                hooks: { checks: {
+                  spam: {
+                    rspamd: "%1$s",
+                    secretHeaders: { Password: rspamd },
+                    headers: { MTA-Tag: first },
+                    actions: { greylist: "header X-Odd: 1" }
+                  }
+                } }
+                """
                     .formatted(rspamd.url()));
     mail = new SampleMail(node);
     node.setSecret("rspamd", "rspamd-password");

@@ -31,12 +31,12 @@ final class ClientCertificateTest {
         PeerCertificate.make(theirs.resolve("foreign"), List.of("relay.example.com"));
     String settings =
         """
-    smtpd_tls_security_level = encrypt
-    smtpd_tls_req_ccert = yes
-    smtpd_tls_chain_files = %s %s
-    smtpd_tls_CAfile = %s
-    defer_transports = smtp
-    """
+        smtpd_tls_security_level = encrypt
+        smtpd_tls_req_ccert = yes
+        smtpd_tls_chain_files = %s %s
+        smtpd_tls_CAfile = %s
+        defer_transports = smtp
+        """
             .formatted(host.key(), host.certificate(), host.authority());
     try (PostfixProcess postfix =
             new PostfixProcess(theirs, settings, "", PostfixProcess.nameServerAddress());

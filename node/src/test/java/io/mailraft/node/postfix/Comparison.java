@@ -104,16 +104,15 @@ final class Comparison {
       List<Future<?>> runs = new ArrayList<>();
       for (Case each : cases) {
         runs.add(
-            threads.submit(
-                () -> {
-                  String expected = observe(each, replies, postfix.port(), postfix::outcomes);
-                  delivered.addAndGet(expected.contains("[delivered]") ? 1 : 0);
-                  differences.compare(
-                      each.name(),
-                      expected,
-                      observe(each, replies, node.smtp().port(), node::outcomes));
-                  return each;
-                }));
+            threads.submit(() -> {
+              String expected = observe(each, replies, postfix.port(), postfix::outcomes);
+              delivered.addAndGet(expected.contains("[delivered]") ? 1 : 0);
+              differences.compare(
+                  each.name(),
+                  expected,
+                  observe(each, replies, node.smtp().port(), node::outcomes));
+              return each;
+            }));
       }
       for (Future<?> run : runs) {
         run.get();

@@ -55,13 +55,13 @@ final class PostfixClientsTest {
             new PostfixProcess(
                 theirs,
                 """
-      relayhost = [127.0.0.1]:%d
-      smtpd_forbid_bare_newline = normalize
-      smtpd_forbid_bare_newline_exclusions =
-      smtpd_sasl_auth_enable = yes
-      smtpd_sasl_local_domain = relay.example.com
-      cyrus_sasl_config_path = %s/sasl
-      """
+                relayhost = [127.0.0.1]:%d
+                smtpd_forbid_bare_newline = normalize
+                smtpd_forbid_bare_newline_exclusions =
+                smtpd_sasl_auth_enable = yes
+                smtpd_sasl_local_domain = relay.example.com
+                cyrus_sasl_config_path = %s/sasl
+                """
                     .formatted(sink.port(), theirs),
                 "",
                 PostfixProcess.nameServerAddress());
@@ -105,23 +105,20 @@ final class PostfixClientsTest {
 
   private void hello(String key, String... commands) {
     Stream.of(commands)
-        .forEach(
-            command ->
-                cases.add(Case.of(key + ": " + command, command, MAIL, List.of(RCPT), MESSAGE)));
+        .forEach(command ->
+            cases.add(Case.of(key + ": " + command, command, MAIL, List.of(RCPT), MESSAGE)));
   }
 
   private void mail(String key, String... commands) {
     Stream.of(commands)
-        .forEach(
-            command ->
-                cases.add(Case.of(key + ": " + command, EHLO, command, List.of(RCPT), MESSAGE)));
+        .forEach(command ->
+            cases.add(Case.of(key + ": " + command, EHLO, command, List.of(RCPT), MESSAGE)));
   }
 
   private void rcpt(String key, String... commands) {
     Stream.of(commands)
-        .forEach(
-            command ->
-                cases.add(Case.of(key + ": " + command, EHLO, MAIL, List.of(command), MESSAGE)));
+        .forEach(command ->
+            cases.add(Case.of(key + ": " + command, EHLO, MAIL, List.of(command), MESSAGE)));
   }
 
   private void content(String key, String... contents) {
@@ -138,15 +135,14 @@ final class PostfixClientsTest {
   /** Adds cases in which a field replaces From. */
   private void from(String key, String... fields) {
     Stream.of(fields)
-        .forEach(
-            field ->
-                cases.add(
-                    Case.of(
-                        key + ": " + field,
-                        EHLO,
-                        "MAIL FROM:<root>",
-                        List.of(RCPT),
-                        field + "\r\nSubject: Test\r\n\r\nText\r\n")));
+        .forEach(field ->
+            cases.add(
+                Case.of(
+                    key + ": " + field,
+                    EHLO,
+                    "MAIL FROM:<root>",
+                    List.of(RCPT),
+                    field + "\r\nSubject: Test\r\n\r\nText\r\n")));
   }
 
   /** Adds a case with commands between the greeting and the usual message. */

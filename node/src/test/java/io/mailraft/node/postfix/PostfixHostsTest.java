@@ -89,23 +89,22 @@ final class PostfixHostsTest {
 
   private void acceptances() {
     Map.of(CONNECT, "220", EHLO, "250", MAIL, "250", RCPT, "250", DATA, "354", DOT, "250")
-        .forEach(
-            (stage, code) -> {
-              for (String form :
-                  List.of(
-                      "#",
-                      "# ",
-                      "\n# ok",
-                      "\n\n# ok",
-                      "Warning: low disk space\n# ok",
-                      "#-\n# ok",
-                      "#-one\nwrapped\n# two",
-                      "#-one\n\n# two",
-                      "# gr\u00fc\u00df Gott",
-                      "# " + "x".repeat(1500))) {
-                replies("acceptance", stage, form.replace("#", code));
-              }
-            });
+        .forEach((stage, code) -> {
+          for (String form :
+              List.of(
+                  "#",
+                  "# ",
+                  "\n# ok",
+                  "\n\n# ok",
+                  "Warning: low disk space\n# ok",
+                  "#-\n# ok",
+                  "#-one\nwrapped\n# two",
+                  "#-one\n\n# two",
+                  "# gr\u00fc\u00df Gott",
+                  "# " + "x".repeat(1500))) {
+            replies("acceptance", stage, form.replace("#", code));
+          }
+        });
     replies("acceptance", RCPT, "251 2.1.5 will forward", "252 cannot verify", "299 unusual");
     replies("acceptance", DOT, "200 ok", "451-no\n250 yes");
     replies(

@@ -58,9 +58,9 @@ final class PostfixMiltersTest {
             Comparison.startNode(
                 ours,
                 """
-      zones: { default: { host: 127.0.0.1, port: %d } }
-      hooks: { checks: { scripted: { milter: "inet:127.0.0.1:%d" } } }
-      """
+                zones: { default: { host: 127.0.0.1, port: %d } }
+                hooks: { checks: { scripted: { milter: "inet:127.0.0.1:%d" } } }
+                """
                     .formatted(sink.port(), milter.getLocalPort()))) {
       Thread.ofVirtual().start(() -> accept(milter));
       comparison.run("Milters", cases, Comparison.Replies.FIRST_REFUSAL, postfix, node);

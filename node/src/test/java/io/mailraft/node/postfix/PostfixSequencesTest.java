@@ -56,10 +56,10 @@ final class PostfixSequencesTest {
         Comparison.startNode(
             ours,
             """
-    zones: { default: { host: %s, port: %d } }
-    dns: { servers: ["%s:53"] }
-    delivery: { maxMessagesPerConnection: 1 }
-    """
+            zones: { default: { host: %s, port: %d } }
+            dns: { servers: ["%s:53"] }
+            delivery: { maxMessagesPerConnection: 1 }
+            """
                 .formatted(HOST, port, nameServer));
   }
 

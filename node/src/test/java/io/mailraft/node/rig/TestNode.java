@@ -369,11 +369,9 @@ public final class TestNode implements AutoCloseable {
               TIMEOUT)
           .getProblemsList()
           .stream()
-          .map(
-              each ->
-                  "%s %s: %s: %s"
-                      .formatted(
-                          each.getSeverity(), each.getKind(), each.getText(), each.getCause()))
+          .map(each ->
+              "%s %s: %s: %s"
+                  .formatted(each.getSeverity(), each.getKind(), each.getText(), each.getCause()))
           .toList();
     } catch (AdminException e) {
       throw new AssertionError("no list of problems", e);

@@ -72,15 +72,13 @@ public final class ScannerParsers {
         ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       server.bind(UnixDomainSocketAddress.of(SOCKET));
       var _ =
-          milter.submit(
-              () -> {
-                try (SocketChannel channel = server.accept()) {
-                  channel.write(
-                      new ByteBuffer[] {ByteBuffer.wrap(OPTIONS), ByteBuffer.wrap(packets)});
-                  channel.shutdownOutput();
-                  return Channels.newInputStream(channel).readAllBytes();
-                }
-              });
+          milter.submit(() -> {
+            try (SocketChannel channel = server.accept()) {
+              channel.write(new ByteBuffer[] {ByteBuffer.wrap(OPTIONS), ByteBuffer.wrap(packets)});
+              channel.shutdownOutput();
+              return Channels.newInputStream(channel).readAllBytes();
+            }
+          });
       Message message = HookParsers.message();
       MessageEdits edits = new MessageEdits(message, CONTENT);
       MilterScanner scanner =

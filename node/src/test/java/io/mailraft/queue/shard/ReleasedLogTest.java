@@ -78,11 +78,10 @@ class ReleasedLogTest {
 
   private static void checkReleased(String name, Supplier<ReplicatedState> stateMachines) {
     // After a change of formats, parsing or apply can also throw.
-    assertThatCode(
-            () ->
-                assertThat(differing(RELEASES.resolve(name), stateMachines))
-                    .as("logs with another checksum")
-                    .isEmpty())
+    assertThatCode(() ->
+            assertThat(differing(RELEASES.resolve(name), stateMachines))
+                .as("logs with another checksum")
+                .isEmpty())
         .as(
             "replicas of the last release and of this version would differ."
                 + " Until 0.1.0, formats can change: run \"packaging/test-data baseline\"."

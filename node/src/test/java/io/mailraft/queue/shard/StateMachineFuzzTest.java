@@ -113,12 +113,11 @@ class StateMachineFuzzTest {
 
   static Stream<Arguments> seeds() {
     return IntStream.range(0, SEEDS)
-        .mapToObj(
-            seed -> {
-              byte[] bytes = new byte[(seed + 1) * SEED_STEP_BYTES];
-              new Random(seed).nextBytes(bytes);
-              return Arguments.of((Object) bytes);
-            });
+        .mapToObj(seed -> {
+          byte[] bytes = new byte[(seed + 1) * SEED_STEP_BYTES];
+          new Random(seed).nextBytes(bytes);
+          return Arguments.of((Object) bytes);
+        });
   }
 
   @MethodSource("seeds")

@@ -245,12 +245,11 @@ public final class AccountCommand extends AdminCommand {
             keys.print(out);
             account.getKeysList().stream()
                 .filter(key -> key.getHasCreatedCount() > 0)
-                .forEach(
-                    key ->
-                        out.println(
-                            key.getId()
-                                + " has created: "
-                                + String.join(", ", key.getHasCreatedList())));
+                .forEach(key ->
+                    out.println(
+                        key.getId()
+                            + " has created: "
+                            + String.join(", ", key.getHasCreatedList())));
           }
         });
     return 0;

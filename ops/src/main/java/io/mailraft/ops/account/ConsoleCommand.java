@@ -101,15 +101,14 @@ public final class ConsoleCommand extends AdminCommand {
           ConsoleText.Table table =
               new ConsoleText.Table("ID", "USER", "SIGNED IN BY", "FROM", "SINCE", "UNTIL");
           open.getSessionsList()
-              .forEach(
-                  session ->
-                      table.row(
-                          session.getId(),
-                          session.getAccount(),
-                          session.getMethod(),
-                          session.getAddress(),
-                          ConsoleText.time(session.getSinceMillis()),
-                          ConsoleText.time(session.getUntilMillis())));
+              .forEach(session ->
+                  table.row(
+                      session.getId(),
+                      session.getAccount(),
+                      session.getMethod(),
+                      session.getAddress(),
+                      ConsoleText.time(session.getSinceMillis()),
+                      ConsoleText.time(session.getUntilMillis())));
           table.print(out);
         });
     return 0;

@@ -119,15 +119,14 @@ public final class DomainCommand extends AdminCommand {
                 new ConsoleText.Table("RECORD", "STATUS", "TYPE", "NAME", "VALUE");
             domain
                 .getRecordsList()
-                .forEach(
-                    record ->
-                        records.row(
-                            record.getPurpose(),
-                            record.getStatus(),
-                            record.getType(),
-                            record.getName(),
-                            (record.getPriority() > 0 ? record.getPriority() + " " : "")
-                                + record.getValue()));
+                .forEach(record ->
+                    records.row(
+                        record.getPurpose(),
+                        record.getStatus(),
+                        record.getType(),
+                        record.getName(),
+                        (record.getPriority() > 0 ? record.getPriority() + " " : "")
+                            + record.getValue()));
             records.print(out);
           }
           if (domain.getRecordsList().stream()

@@ -73,12 +73,11 @@ public final class ExtractCommand extends BaseCommand implements Callable<Intege
               directory,
               InstantSource.system().instant(),
               shard -> shards.isEmpty() || shards.contains(shard))) {
-        backup.read(
-            batch -> {
-              for (BackupRecord record : batch) {
-                files.add(record.getChange());
-              }
-            });
+        backup.read(batch -> {
+          for (BackupRecord record : batch) {
+            files.add(record.getChange());
+          }
+        });
         DurableFiles.syncTree(directory);
         files
             .counts()

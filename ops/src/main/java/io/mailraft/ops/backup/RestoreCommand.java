@@ -90,7 +90,8 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
           after the backup. To see and release them:
             mailraft message list --tag restored
             mailraft message release --tag restored --reason 'restored'
-          Messages that were held before the backup have the tag restored-held."""
+          Messages that were held before the backup have the tag restored-held.\
+          """
               .formatted(end.getMessages(), end.getDeliveries()));
     }
     return 0;
@@ -110,14 +111,13 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
             .setUnverified(unverified || (withoutSecrets && backup.isEncrypted()))
             .build();
     var _ = rpc(BackupsGrpc.getBeginRestoreMethod(), begin);
-    backup.read(
-        records -> {
-          RestoreRecordsRequest batch =
-              RestoreRecordsRequest.newBuilder()
-                  .setBackup(id)
-                  .addAllRecords(records.stream().map(BackupRecord::toByteString).toList())
-                  .build();
-          var _ = client().call(BackupsGrpc.getRestoreRecordsMethod(), batch, BATCH_TIMEOUT);
-        });
+    backup.read(records -> {
+      RestoreRecordsRequest batch =
+          RestoreRecordsRequest.newBuilder()
+              .setBackup(id)
+              .addAllRecords(records.stream().map(BackupRecord::toByteString).toList())
+              .build();
+      var _ = client().call(BackupsGrpc.getRestoreRecordsMethod(), batch, BATCH_TIMEOUT);
+    });
   }
 }

@@ -328,15 +328,14 @@ public final class ConsoleDemo implements AutoCloseable {
         new StringBuilder(
             "zones:\n  default: { host: 127.0.0.1, port: %d }\n".formatted(receivers.sinkPort()));
     new TreeMap<>(pools)
-        .forEach(
-            (zone, pool) -> {
-              yaml.append("  ").append(zone).append(":\n    pool:\n");
-              for (String source : pool) {
-                yaml.append(
-                    "      - { address: %s, name: %s, proxy: { haproxy: \"127.0.0.1:%d\" } }\n"
-                        .formatted(source, DemoReceivers.name(source), receivers.proxyPort()));
-              }
-            });
+        .forEach((zone, pool) -> {
+          yaml.append("  ").append(zone).append(":\n    pool:\n");
+          for (String source : pool) {
+            yaml.append(
+                "      - { address: %s, name: %s, proxy: { haproxy: \"127.0.0.1:%d\" } }\n"
+                    .formatted(source, DemoReceivers.name(source), receivers.proxyPort()));
+          }
+        });
     return yaml.toString();
   }
 

@@ -103,17 +103,18 @@ public final class DemoCommand extends BaseCommand implements Callable<Integer> 
           .println(
               """
 
-    Open the console. The link works once, within ten minutes:
+              Open the console. The link works once, within ten minutes:
 
-      %s
+                %s
 
-    All mail stays on this machine. Try to find out:
-      Which receiver got worse this week, and from which address?
-      Which customer causes the bounces? Stop this customer, and end the block.
-      Did %s get the message about her order?
+              All mail stays on this machine. Try to find out:
+                Which receiver got worse this week, and from which address?
+                Which customer causes the bounces? Stop this customer, and end the block.
+                Did %s get the message about her order?
 
-    Commands need -c %s, for example "console login" for another link.
-    Ctrl+C ends the demo."""
+              Commands need -c %s, for example "console login" for another link.
+              Ctrl+C ends the demo.\
+              """
                   .formatted(
                       demo.loginLink(),
                       ConsoleDemo.RECIPIENT,

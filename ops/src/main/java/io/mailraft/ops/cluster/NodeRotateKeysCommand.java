@@ -42,7 +42,8 @@ final class NodeRotateKeysCommand extends AdminCommand implements Callable<Integ
                            return paths: mailraft secret list; mailraft secret set NAME
         password hashes    mailraft account set NAME --password; API keys cannot be guessed from hashes
         other data         queued mail, the cluster document, the private keys of the listeners, the
-                           passphrase of backups""";
+                           passphrase of backups\
+      """;
 
   @Option(
       names = "--status",
@@ -134,11 +135,13 @@ final class NodeRotateKeysCommand extends AdminCommand implements Callable<Integ
           case NODE_AUTHENTICATION_OWN_CERTIFICATES ->
               """
               NOT replaced: the certificates in cluster.tls. If the old disk has the key of your authority, or a
-              certificate for the host of a member, replace the authority and all certificates. Then repeat this command.""";
+              certificate for the host of a member, replace the authority and all certificates. Then repeat this command.\
+              """;
           case NODE_AUTHENTICATION_SHARED_SECRET ->
               """
               NOT replaced: cluster.secretFile, because the nodes have no certificates. To replace it, stop all
-              nodes, delete the file, and start them.""";
+              nodes, delete the file, and start them.\
+              """;
           case NODE_AUTHENTICATION_NONE, NODE_AUTHENTICATION_UNSPECIFIED, UNRECOGNIZED ->
               "This node has no certificate, and accepts no other node.";
         });

@@ -148,10 +148,9 @@ public final class ShardCommand extends AdminCommand {
         boolean isDone =
             shards(status) >= number
                 && status.getGroupsList().stream()
-                    .allMatch(
-                        group ->
-                            group.getReplicasCount() >= nodes
-                                && group.getCopyingCount() + group.getLeavingCount() == 0);
+                    .allMatch(group ->
+                        group.getReplicasCount() >= nodes
+                            && group.getCopyingCount() + group.getLeavingCount() == 0);
         if (isDone || isLast) {
           print(status, number);
           return isDone || waitMax.isZero() ? 0 : ExitStatus.FAILED;

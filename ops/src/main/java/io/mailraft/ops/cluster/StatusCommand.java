@@ -289,9 +289,8 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
           : "UNSERVED: suspended source " + String.join(", ", zone.getSuspendedSourcesList());
     }
     return zone.getServersList().stream()
-        .map(
-            server ->
-                server.getNode() + (server.getUnlimited() ? "" : ":" + server.getConnections()))
+        .map(server ->
+            server.getNode() + (server.getUnlimited() ? "" : ":" + server.getConnections()))
         .collect(Collectors.joining(" "));
   }
 }

@@ -227,27 +227,25 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
     status.getZonesList().stream()
         .sorted(Comparator.comparingLong(TopCommand::backlog).reversed())
         .limit(ZONES)
-        .forEach(
-            zone ->
-                zones.row(
-                    zone.getName(),
-                    zone.getQueued(),
-                    zone.getActive(),
-                    zone.getDeferred(),
-                    zone.getHeld(),
-                    zone.hasSuspension() ? "SUSPENDED" : zone.getUnserved() ? "UNSERVED" : "ok"));
+        .forEach(zone ->
+            zones.row(
+                zone.getName(),
+                zone.getQueued(),
+                zone.getActive(),
+                zone.getDeferred(),
+                zone.getHeld(),
+                zone.hasSuspension() ? "SUSPENDED" : zone.getUnserved() ? "UNSERVED" : "ok"));
     zones.print(out);
     if (view.domains().getRowsCount() > 0) {
       ConsoleText.Table domains = new ConsoleText.Table("DOMAIN", "WAITING", "OLDEST", "REASON");
       view.domains()
           .getRowsList()
-          .forEach(
-              row ->
-                  domains.row(
-                      row.getName(),
-                      QueueCommand.total(row),
-                      age(row.getOldestMillis(), view.domains().getCountedMillis()),
-                      ConsoleText.shortened(row.getReply(), REASON_CHARS)));
+          .forEach(row ->
+              domains.row(
+                  row.getName(),
+                  QueueCommand.total(row),
+                  age(row.getOldestMillis(), view.domains().getCountedMillis()),
+                  ConsoleText.shortened(row.getReply(), REASON_CHARS)));
       domains.print(out);
     }
     if (view.receivers().getReceiversCount() > 0) {
@@ -256,16 +254,15 @@ public final class TopCommand extends AdminCommand implements Callable<Integer> 
               "RECEIVER", "ZONE", "SENT/MIN", "FAILED/MIN", "WAITING", "STATE", "REASON");
       view.receivers()
           .getReceiversList()
-          .forEach(
-              receiver ->
-                  receivers.row(
-                      receiver.getName(),
-                      receiver.getZone(),
-                      receiver.getDeliveredPerMinute(),
-                      receiver.getDeferredPerMinute() + receiver.getBouncedPerMinute(),
-                      receiver.getWaiting(),
-                      receiver.getState(),
-                      reason(receiver)));
+          .forEach(receiver ->
+              receivers.row(
+                  receiver.getName(),
+                  receiver.getZone(),
+                  receiver.getDeliveredPerMinute(),
+                  receiver.getDeferredPerMinute() + receiver.getBouncedPerMinute(),
+                  receiver.getWaiting(),
+                  receiver.getState(),
+                  reason(receiver)));
       receivers.print(out);
     }
     if (!view.receivers().getMissingNodesList().isEmpty()) {

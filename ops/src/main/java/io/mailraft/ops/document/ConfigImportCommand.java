@@ -119,12 +119,10 @@ final class ConfigImportCommand extends BaseCommand {
       open.stream()
           .map(Omission::setting)
           .distinct()
-          .map(
-              name ->
-                  name.chars()
-                          .allMatch(c -> Character.isLetterOrDigit(c) || "_./:-".indexOf(c) >= 0)
-                      ? name
-                      : "'" + name + "'")
+          .map(name ->
+              name.chars().allMatch(c -> Character.isLetterOrDigit(c) || "_./:-".indexOf(c) >= 0)
+                  ? name
+                  : "'" + name + "'")
           .forEach(name -> err.println(ConsoleText.printable("  --accept " + name)));
     }
     err.flush();

@@ -75,10 +75,9 @@ final class ConfigTestScriptCommand extends AdminCommand implements Callable<Int
             .setHeaders(
                 message
                     .map(file -> headers(readText(file)))
-                    .orElseGet(
-                        () ->
-                            "From: <%s>\nTo: <%s>\nSubject: Test\nMIME-Version: 1.0\n"
-                                .formatted(from, to.getFirst())))
+                    .orElseGet(() ->
+                        "From: <%s>\nTo: <%s>\nSubject: Test\nMIME-Version: 1.0\n"
+                            .formatted(from, to.getFirst())))
             .build();
     TestScriptResponse response = rpc(DiagnosticsGrpc.getTestScriptMethod(), request);
     output(

@@ -123,11 +123,9 @@ final class DocumentChangeOptions {
     }
     response
         .getReroutesMap()
-        .forEach(
-            (removed, zone) ->
-                out.println(
-                    ConsoleText.printable(
-                        "Mail of removed zone " + removed + " moves to " + zone)));
+        .forEach((removed, zone) ->
+            out.println(
+                ConsoleText.printable("Mail of removed zone " + removed + " moves to " + zone)));
     response
         .getWarningsList()
         .forEach(warning -> out.println(ConsoleText.printable("warning: " + warning)));

@@ -31,10 +31,8 @@ public final class AuthorOptions {
    * @throws ParameterException if there is none
    */
   public String reason() {
-    return reason.orElseThrow(
-        () ->
-            new ParameterException(
-                command.commandLine(), "Missing required option: '--reason=TEXT'"));
+    return reason.orElseThrow(() ->
+        new ParameterException(command.commandLine(), "Missing required option: '--reason=TEXT'"));
   }
 
   /** Returns the reason, or another text if nothing will be changed. */

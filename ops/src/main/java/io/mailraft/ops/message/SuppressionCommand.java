@@ -123,9 +123,8 @@ public final class SuppressionCommand extends AdminCommand {
 
   private static List<SuppressionCsvReader.Line> lines(Suppression entry, List<String> addresses) {
     return addresses.stream()
-        .map(
-            address ->
-                new SuppressionCsvReader.Line(0, entry.toBuilder().setAddress(address).build(), ""))
+        .map(address ->
+            new SuppressionCsvReader.Line(0, entry.toBuilder().setAddress(address).build(), ""))
         .toList();
   }
 

@@ -93,12 +93,11 @@ final class PostfixDelivery {
     if (!delay.isZero()) {
       delay
           .seconds("s", DAY)
-          .ifPresent(
-              seconds -> {
-                tree.set(rate(seconds), below(receiver, "rate"));
-                tree.set(1, below(receiver, "burst"));
-                tree.set(1, below(receiver, "connections"));
-              });
+          .ifPresent(seconds -> {
+            tree.set(rate(seconds), below(receiver, "rate"));
+            tree.set(1, below(receiver, "burst"));
+            tree.set(1, below(receiver, "connections"));
+          });
     }
     if (recipients.text().equals("1") && (connections.isSet() || !delay.isZero())) {
       recipients.differs(

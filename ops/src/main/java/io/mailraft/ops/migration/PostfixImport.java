@@ -86,13 +86,11 @@ public final class PostfixImport {
             && postfix.peek("sender_dependent_default_transport_maps").isEmpty()
             && postfix.services().stream()
                 .filter(service -> service.type().equals("unix") && service.name().equals("relay"))
-                .allMatch(
-                    service ->
-                        service.command().equals("smtp")
-                            && service.options().keySet().stream()
-                                .allMatch(
-                                    name ->
-                                        name.matches("syslog_name|.*_timeout|.*fallback_relay")));
+                .allMatch(service ->
+                    service.command().equals("smtp")
+                        && service.options().keySet().stream()
+                            .allMatch(
+                                name -> name.matches("syslog_name|.*_timeout|.*fallback_relay")));
     if (isUsed) {
       postfix.omit(
           relayed,

@@ -283,20 +283,18 @@ final class PostfixRewriting {
               : Stream.concat(exact.getOrDefault(replace, List.of()).stream(), patterns.stream());
       candidates
           // Only the canonical tables look up their own results.
-          .filter(
-              next ->
-                  next.stage() > rule.stage() || (next.stage() == rule.stage() && next.stage() < 2))
+          .filter(next ->
+              next.stage() > rule.stage() || (next.stage() == rule.stage() && next.stage() < 2))
           .filter(next -> !Collections.disjoint(next.places(), rule.places()))
           .filter(next -> !next.replace().equalsIgnoreCase(replace))
           .filter(next -> !next.replace().equals(next.match()))
           .filter(next -> overlap(replace, next.match()))
           .findFirst()
-          .ifPresent(
-              next ->
-                  rule.source()
-                      .blocks(
-                          "Postfix rewrites %s again (%s), but Mailraft does not; write the final address"
-                              .formatted(rule.replace(), next.source().line())));
+          .ifPresent(next ->
+              rule.source()
+                  .blocks(
+                      "Postfix rewrites %s again (%s), but Mailraft does not; write the final address"
+                          .formatted(rule.replace(), next.source().line())));
     }
   }
 
@@ -306,11 +304,10 @@ final class PostfixRewriting {
     if (catchAlls.stream().noneMatch(rule -> rule.places().contains("envelope_sender"))) {
       catchAlls.stream()
           .filter(rule -> rule.places().contains(RECIPIENT))
-          .forEach(
-              rule ->
-                  rule.source()
-                      .blocks(
-                          "Postfix also redirects its bounces, but Mailraft sends them to the real senders; add envelope_sender to 'in' of the rule"));
+          .forEach(rule ->
+              rule.source()
+                  .blocks(
+                      "Postfix also redirects its bounces, but Mailraft sends them to the real senders; add envelope_sender to 'in' of the rule"));
     }
   }
 

@@ -421,9 +421,8 @@ final class PostfixSettings {
       }
     }
     // Only now are all references known.
-    values.removeIf(
-        value ->
-            referenced.contains(value.name()) && !PostfixDefaults.canBeParameter(value.name()));
+    values.removeIf(value ->
+        referenced.contains(value.name()) && !PostfixDefaults.canBeParameter(value.name()));
     return values;
   }
 

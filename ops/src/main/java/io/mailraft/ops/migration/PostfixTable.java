@@ -236,8 +236,7 @@ final class PostfixTable {
     return get(sender)
         .or(() -> get(hasExtensions ? sender.replaceFirst("\\+[^@]*@", "@") : sender))
         .or(() -> get(sender.substring(Math.max(0, sender.lastIndexOf('@')))))
-        .filter(
-            entry ->
-                !entry.text().equalsIgnoreCase("dunno") || !postfix.converts(family + "=dunno"));
+        .filter(entry ->
+            !entry.text().equalsIgnoreCase("dunno") || !postfix.converts(family + "=dunno"));
   }
 }

@@ -203,14 +203,12 @@ public final class ZoneMtaImport {
         tree.set("prefer", "zones", zone, "ipv6");
       }
       keys.text(path, "auth.user")
-          .ifPresent(
-              user -> {
-                String secret = "relay-" + zone;
-                tree.set(user, "zones", zone, "auth", "user");
-                tree.set(secret, "zones", zone, "auth", "secret");
-                result.task(
-                    "Store the password of " + path + ".auth: mailraft secret set " + secret);
-              });
+          .ifPresent(user -> {
+            String secret = "relay-" + zone;
+            tree.set(user, "zones", zone, "auth", "user");
+            tree.set(secret, "zones", zone, "auth", "secret");
+            result.task("Store the password of " + path + ".auth: mailraft secret set " + secret);
+          });
       // The task above names the password, which must not be printed.
       keys.skip(path + ".auth.pass");
       String[] receiver = {"zones", zone, "receivers", "default"};
@@ -238,43 +236,39 @@ public final class ZoneMtaImport {
   /** Converts a rate of each connection to one of the whole zone. */
   private void rate(String path, String zone, long processes) {
     keys.text(path, "throttling")
-        .ifPresent(
-            text -> {
-              String[] parts = text.strip().split("[^0-9a-z]+", -1);
-              String unit = parts[parts.length - 1].replaceAll("s$", "");
-              if (parts[0].matches("[0-9]{1,8}") && unit.matches("second|minute|hour")) {
-                long connections = keys.number(path, "connections").orElse(5L) * processes;
-                result
-                    .cluster()
-                    .set(
-                        Long.parseLong(parts[0]) * connections + "/" + unit, "zones", zone, "rate");
-                result.task(
-                    "The rate of the zone "
-                        + zone
-                        + " is the sum of all its connections. Check whether you want that much.");
-              } else {
-                keys.differs(path + ".throttling", "this is no rate: " + text);
-              }
-            });
+        .ifPresent(text -> {
+          String[] parts = text.strip().split("[^0-9a-z]+", -1);
+          String unit = parts[parts.length - 1].replaceAll("s$", "");
+          if (parts[0].matches("[0-9]{1,8}") && unit.matches("second|minute|hour")) {
+            long connections = keys.number(path, "connections").orElse(5L) * processes;
+            result
+                .cluster()
+                .set(Long.parseLong(parts[0]) * connections + "/" + unit, "zones", zone, "rate");
+            result.task(
+                "The rate of the zone "
+                    + zone
+                    + " is the sum of all its connections. Check whether you want that much.");
+          } else {
+            keys.differs(path + ".throttling", "this is no rate: " + text);
+          }
+        });
   }
 
   private void domains() {
     for (String domain : keys.names("domainConfig")) {
       String path = "domainConfig." + domain;
       keys.number(path, "maxConnections")
-          .ifPresent(
-              limit -> {
-                result.cluster().set(limit, "receivers", domain, "connections");
-                result.cluster().set("zone", "receivers", domain, "per");
-              });
+          .ifPresent(limit -> {
+            result.cluster().set(limit, "receivers", domain, "connections");
+            result.cluster().set("zone", "receivers", domain, "per");
+          });
     }
   }
 
   private void queue() {
     keys.number("queue", "maxQueueTime")
-        .ifPresent(
-            millis ->
-                result.node().set(SettingsTree.duration(millis / 1000), "delivery", "expireAfter"));
+        .ifPresent(millis ->
+            result.node().set(SettingsTree.duration(millis / 1000), "delivery", "expireAfter"));
     if (keys.text("queue", "defaultZone").filter(zone -> !zone.equals("default")).isPresent()) {
       keys.blocks(
           "queue.defaultZone",
@@ -294,10 +288,7 @@ public final class ZoneMtaImport {
               "refusedNetworks");
     }
     keys.text("log", "level")
-        .ifPresent(
-            level ->
-                result
-                    .node()
-                    .set(level.matches("silly|verbose") ? "debug" : level, "log", "level"));
+        .ifPresent(level ->
+            result.node().set(level.matches("silly|verbose") ? "debug" : level, "log", "level"));
   }
 }

@@ -125,12 +125,11 @@ final class ZoneMtaKeys {
       return;
     }
     node.properties()
-        .forEach(
-            property ->
-                collect(
-                    path.isEmpty() ? property.getKey() : path + "." + property.getKey(),
-                    property.getValue(),
-                    unread));
+        .forEach(property ->
+            collect(
+                path.isEmpty() ? property.getKey() : path + "." + property.getKey(),
+                property.getValue(),
+                unread));
   }
 
   /** Finds a value. Names such as {@code gmail.com} contain dots. */

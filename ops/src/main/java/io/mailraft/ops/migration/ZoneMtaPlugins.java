@@ -40,9 +40,8 @@ final class ZoneMtaPlugins {
         case "core/delivery-loop" ->
             keys.number(path, "maxHops")
                 .filter(hops -> hops != 35)
-                .ifPresent(
-                    hops ->
-                        result.task("Set smtp.maxReceivedHeaders to " + hops + ", as in " + path));
+                .ifPresent(hops ->
+                    result.task("Set smtp.maxReceivedHeaders to " + hops + ", as in " + path));
         case "core/srs" -> srs(path);
         case "core/dkim" ->
             result.task(
@@ -56,16 +55,15 @@ final class ZoneMtaPlugins {
                 .ifPresent(count -> result.node().set(count, "http", "maxRecipients"));
         case "core/rspamd" ->
             keys.text(path, "url")
-                .ifPresent(
-                    url ->
-                        result
-                            .cluster()
-                            .set(
-                                url.replaceFirst("(https?://[^/]+).*", "$1"),
-                                "hooks",
-                                "checks",
-                                "spam",
-                                "rspamd"));
+                .ifPresent(url ->
+                    result
+                        .cluster()
+                        .set(
+                            url.replaceFirst("(https?://[^/]+).*", "$1"),
+                            "hooks",
+                            "checks",
+                            "spam",
+                            "rspamd"));
         default -> {
           keys.skip(path);
           if (name.matches("core/image-hashes|.*delivery-counters")) {
@@ -87,32 +85,30 @@ final class ZoneMtaPlugins {
       keys.blocks(path, "the plugin has no url, so it is left out");
     }
     keys.text(path, "url")
-        .ifPresent(
-            url -> {
-              result.cluster().set(url, "hooks", "http", name, "url");
-              result.cluster().set("zonemta", "hooks", "http", name, "format");
-              result.cluster().set(List.of(event), "hooks", "http", name, "events");
-              result.task("Apply cluster.yaml before clients send mail, because it has the hooks.");
-            });
+        .ifPresent(url -> {
+          result.cluster().set(url, "hooks", "http", name, "url");
+          result.cluster().set("zonemta", "hooks", "http", name, "format");
+          result.cluster().set(List.of(event), "hooks", "http", name, "events");
+          result.task("Apply cluster.yaml before clients send mail, because it has the hooks.");
+        });
   }
 
   private void webhook(String path) {
     keys.text(path, "url")
-        .ifPresent(
-            url -> {
-              result.cluster().set(url, "webhooks", "endpoints", "bounces", "url");
-              result.cluster().set("zonemta", "webhooks", "endpoints", "bounces", "format");
-              if (url.matches("https?://(localhost|127\\.).*")) {
-                result
-                    .cluster()
-                    .set(
-                        List.of("127.0.0.0/8", "::1/128"),
-                        "webhooks",
-                        "endpoints",
-                        "bounces",
-                        "allowedNetworks");
-              }
-            });
+        .ifPresent(url -> {
+          result.cluster().set(url, "webhooks", "endpoints", "bounces", "url");
+          result.cluster().set("zonemta", "webhooks", "endpoints", "bounces", "format");
+          if (url.matches("https?://(localhost|127\\.).*")) {
+            result
+                .cluster()
+                .set(
+                    List.of("127.0.0.0/8", "::1/128"),
+                    "webhooks",
+                    "endpoints",
+                    "bounces",
+                    "allowedNetworks");
+          }
+        });
   }
 
   private void notifications(String path) {
@@ -127,11 +123,10 @@ final class ZoneMtaPlugins {
       result.cluster().set(List.of("failure"), "notifications", "default");
     }
     keys.number(path, "delayEmail.after")
-        .ifPresent(
-            millis ->
-                result
-                    .cluster()
-                    .set(SettingsTree.duration(millis / 1000), "notifications", "delayAfter"));
+        .ifPresent(millis ->
+            result
+                .cluster()
+                .set(SettingsTree.duration(millis / 1000), "notifications", "delayAfter"));
     // ZoneMTA has this zone by default.
     result.task(
         "To send notifications through the zone %s, add senders: [\"<>\"] to this zone."

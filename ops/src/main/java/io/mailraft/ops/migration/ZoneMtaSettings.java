@@ -123,14 +123,13 @@ final class ZoneMtaSettings {
   private static void merge(ObjectNode target, ObjectNode source) {
     source
         .properties()
-        .forEach(
-            property -> {
-              if (target.get(property.getKey()) instanceof ObjectNode below
-                  && property.getValue() instanceof ObjectNode more) {
-                merge(below, more);
-              } else {
-                target.set(property.getKey(), property.getValue());
-              }
-            });
+        .forEach(property -> {
+          if (target.get(property.getKey()) instanceof ObjectNode below
+              && property.getValue() instanceof ObjectNode more) {
+            merge(below, more);
+          } else {
+            target.set(property.getKey(), property.getValue());
+          }
+        });
   }
 }

@@ -37,12 +37,8 @@ record FirstMessage(
         config
             .http()
             .tls()
-            .map(
-                _ ->
-                    "https://"
-                        + hostname
-                        + (port == HTTPS_PORT ? "" : ":" + port)
-                        + "/v1/messages");
+            .map(_ ->
+                "https://" + hostname + (port == HTTPS_PORT ? "" : ":" + port) + "/v1/messages");
     List<String> lines = new ArrayList<>(List.of("Settings for your application:", ""));
     for (SmtpConfig each : smtp) {
       lines.add(
@@ -56,30 +52,28 @@ record FirstMessage(
             + key.map(text -> text + "   (the API key; it is not shown again)")
                 .orElse("its API key; for another one: mailraft account key add " + account));
     lines.addAll(List.of("", "Send a signed message:", ""));
-    url.ifPresent(
-        present ->
-            lines.add(
-                "  curl %s -H \"Authorization: Bearer %s\" --json %s"
-                    .formatted(
-                        present,
-                        secret,
-                        quoted(
-                            "{\"from\": \"%s\", \"to\": \"%s\", \"subject\": \"Test\", \"text\": \"It works.\"}"
-                                .formatted(sender(), recipient)))));
+    url.ifPresent(present ->
+        lines.add(
+            "  curl %s -H \"Authorization: Bearer %s\" --json %s"
+                .formatted(
+                    present,
+                    secret,
+                    quoted(
+                        "{\"from\": \"%s\", \"to\": \"%s\", \"subject\": \"Test\", \"text\": \"It works.\"}"
+                            .formatted(sender(), recipient)))));
     smtp.stream()
         .findFirst()
-        .ifPresent(
-            each ->
-                lines.add(
-                    "  swaks --server %s:%d %s --auth-user %s --auth-password \"%s\" --from %s --to %s"
-                        .formatted(
-                            hostname,
-                            each.listen().port(),
-                            each.implicitTls() ? "--tls-on-connect" : "--tls",
-                            quoted(account),
-                            secret,
-                            sender(),
-                            quoted(recipient))));
+        .ifPresent(each ->
+            lines.add(
+                "  swaks --server %s:%d %s --auth-user %s --auth-password \"%s\" --from %s --to %s"
+                    .formatted(
+                        hostname,
+                        each.listen().port(),
+                        each.implicitTls() ? "--tls-on-connect" : "--tls",
+                        quoted(account),
+                        secret,
+                        sender(),
+                        quoted(recipient))));
     lines.stream().map(ConsoleText::printable).forEach(out::println);
   }
 

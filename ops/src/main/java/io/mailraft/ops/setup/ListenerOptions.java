@@ -145,11 +145,10 @@ final class ListenerOptions {
       if (port == 0 || other.isPresent()) {
         other
             .filter(_ -> port != 0)
-            .ifPresent(
-                listener ->
-                    notes.add(
-                        "Your listener %s on %s stays as it is."
-                            .formatted(listener.name(), listener.listen())));
+            .ifPresent(listener ->
+                notes.add(
+                    "Your listener %s on %s stays as it is."
+                        .formatted(listener.name(), listener.listen())));
         if (!isNew) {
           file = file.remove(count == 1 ? List.of(SMTP) : path);
         }
@@ -204,9 +203,8 @@ final class ListenerOptions {
 
     private boolean isOwn(String key) {
       return own.settings().stream()
-          .anyMatch(
-              setting ->
-                  setting.key().startsWith(key) && !setting.origin().equals(Setting.DEFAULT));
+          .anyMatch(setting ->
+              setting.key().startsWith(key) && !setting.origin().equals(Setting.DEFAULT));
     }
 
     private int port(List<String> path, Optional<Integer> option, int usual) {
@@ -228,12 +226,11 @@ final class ListenerOptions {
       String host =
           address
               .or(() -> listen(file, path).map(HostPort::host))
-              .or(
-                  () ->
-                      earlier()
-                          .flatMap(other -> listen(before, other).stream())
-                          .findFirst()
-                          .map(HostPort::host))
+              .or(() ->
+                  earlier()
+                      .flatMap(other -> listen(before, other).stream())
+                      .findFirst()
+                      .map(HostPort::host))
               .orElse("0.0.0.0");
       file = file.set(below(path, "listen"), new HostPort(host, port).toString());
       if (isNew) {
@@ -264,13 +261,12 @@ final class ListenerOptions {
       Path caller = Path.of(System.getProperty("mailraft.callerDirectory", "")).toAbsolutePath();
       return option
           .map(path -> caller.resolve(path).normalize().toString())
-          .or(
-              () ->
-                  earlier()
-                      .filter(_ -> !acme)
-                      .flatMap(other -> before.get(below(other, "tls", name)).stream())
-                      .findFirst()
-                      .map(String::valueOf));
+          .or(() ->
+              earlier()
+                  .filter(_ -> !acme)
+                  .flatMap(other -> before.get(below(other, "tls", name)).stream())
+                  .findFirst()
+                  .map(String::valueOf));
     }
   }
 }

@@ -152,10 +152,9 @@ final class LocalNode {
     boolean isOwn =
         settingsInForce().orElse(List.of()).stream()
             .filter(setting -> setting.key().startsWith("smtp") || setting.key().startsWith("http"))
-            .anyMatch(
-                setting ->
-                    setting.key().endsWith(".listen")
-                        && setting.value().endsWith(":" + address.port()));
+            .anyMatch(setting ->
+                setting.key().endsWith(".listen")
+                    && setting.value().endsWith(":" + address.port()));
     if (isOwn) {
       return;
     }

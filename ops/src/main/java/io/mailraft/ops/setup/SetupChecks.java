@@ -97,13 +97,12 @@ final class SetupChecks {
   CheckFinding certificateFiles() throws AdminException {
     return usable(certificates().getCertificatesList(), hostname)
         .map(certificate -> passed(certificate, hostname))
-        .orElseGet(
-            () ->
-                finding(
-                    FAIL,
-                    CERTIFICATE,
-                    "no listener has a certificate for " + hostname + " that is valid now",
-                    "\"mailraft certificate list\" shows names and dates; correct --hostname or --cert"));
+        .orElseGet(() ->
+            finding(
+                FAIL,
+                CERTIFICATE,
+                "no listener has a certificate for " + hostname + " that is valid now",
+                "\"mailraft certificate list\" shows names and dates; correct --hostname or --cert"));
   }
 
   private static CheckFinding passed(CertificateInfo certificate, String hostname) {

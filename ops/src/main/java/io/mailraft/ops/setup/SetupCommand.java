@@ -130,11 +130,10 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
       throws AdminException, ConfigException, IOException, InterruptedException, SetupException {
     Path settings =
         settingsFile()
-            .orElseThrow(
-                () ->
-                    invalid(
-                        "setup needs the settings of the node: give -d DIR or -c FILE;"
-                            + " \"mailraft init DIR\" creates them"));
+            .orElseThrow(() ->
+                invalid(
+                    "setup needs the settings of the node: give -d DIR or -c FILE;"
+                        + " \"mailraft init DIR\" creates them"));
     checkOptions();
     Terminal terminal = Terminal.open(out());
     Duration wait =

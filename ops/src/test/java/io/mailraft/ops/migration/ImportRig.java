@@ -175,14 +175,13 @@ final class ImportRig implements AutoCloseable {
     SmtpSink sink =
         SmtpSink.start(
             options.apply(
-                SmtpSink.Options.of(
-                        message ->
-                            arrivals.add(
-                                new Arrival(
-                                    name,
-                                    users.getOrDefault(message.connection(), "nobody"),
-                                    message,
-                                    System.nanoTime())))
+                SmtpSink.Options.of(message ->
+                        arrivals.add(
+                            new Arrival(
+                                name,
+                                users.getOrDefault(message.connection(), "nobody"),
+                                message,
+                                System.nanoTime())))
                     .withListen(new InetSocketAddress(address, FreePorts.free(1).getFirst()))
                     .withScript(point -> action(name, point, users, recipients))));
     resources.register(sink::close);
@@ -241,19 +240,18 @@ final class ImportRig implements AutoCloseable {
       throws IOException {
     resources.register(server).bind(address);
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                while (true) {
-                  SocketChannel client = server.accept();
-                  Thread.ofVirtual().start(() -> talk(client, protocol));
-                }
-              } catch (ClosedChannelException _) {
-                // The rig is closed.
-              } catch (IOException e) {
-                throw new AssertionError(e);
-              }
-            });
+        .start(() -> {
+          try {
+            while (true) {
+              SocketChannel client = server.accept();
+              Thread.ofVirtual().start(() -> talk(client, protocol));
+            }
+          } catch (ClosedChannelException _) {
+            // The rig is closed.
+          } catch (IOException e) {
+            throw new AssertionError(e);
+          }
+        });
   }
 
   private static void talk(SocketChannel client, Protocol protocol) {

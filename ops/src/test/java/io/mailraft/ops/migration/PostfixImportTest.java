@@ -91,13 +91,12 @@ final class PostfixImportTest {
     write("master.cf", "");
     Map<String, String> defaults = postconf("-d");
     assertThat(defaults.keySet()).hasSizeGreaterThan(700).allMatch(PostfixDefaults::canBeParameter);
-    PostfixDefaults.VALUES.forEach(
-        (name, value) -> {
-          // These two refer to older names, or to the directory of the test.
-          if (!name.matches("smtp_fallback_relay|config_directory")) {
-            assertThat(defaults).containsEntry(name, value);
-          }
-        });
+    PostfixDefaults.VALUES.forEach((name, value) -> {
+      // These two refer to older names, or to the directory of the test.
+      if (!name.matches("smtp_fallback_relay|config_directory")) {
+        assertThat(defaults).containsEntry(name, value);
+      }
+    });
   }
 
   @Test

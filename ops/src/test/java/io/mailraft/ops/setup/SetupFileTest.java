@@ -41,11 +41,10 @@ class SetupFileTest {
 
   private static List<String> smtp(MailraftConfig config) {
     return config.smtp().stream()
-        .map(
-            each ->
-                each.listen()
-                    + (each.auth().required() ? " login" : "")
-                    + each.tls().map(_ -> each.implicitTls() ? " tls" : " starttls").orElse(""))
+        .map(each ->
+            each.listen()
+                + (each.auth().required() ? " login" : "")
+                + each.tls().map(_ -> each.implicitTls() ? " tls" : " starttls").orElse(""))
         .toList();
   }
 

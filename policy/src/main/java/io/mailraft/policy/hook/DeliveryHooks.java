@@ -92,11 +92,10 @@ public final class DeliveryHooks implements OutcomeSink {
       // After a restart, the first claims can arrive while plugins and scripts still start.
       Thread.ofVirtual()
           .name("attempt-hooks")
-          .start(
-              () -> {
-                firstApplied.join();
-                offer(claims, engine);
-              });
+          .start(() -> {
+            firstApplied.join();
+            offer(claims, engine);
+          });
       return;
     }
     try (HookChain chain = hooks.get()) {
@@ -200,21 +199,20 @@ public final class DeliveryHooks implements OutcomeSink {
     }
     Thread.ofVirtual()
         .name("outcome-hooks")
-        .start(
-            () -> {
-              try (HookChain chain = hooks.get()) {
-                // If a hook ends the process, the outcome must survive, or the mail is sent again.
-                outcomes.written().join();
-                work.outcomeHooks(outcome.claim(), () -> chain.outcome(converted(outcome)));
-              } catch (IncidentException e) {
-                LOG.warn(
-                    "outcome not passed to all hooks id={} reason=\"{}\"",
-                    outcome.claim().messageId(),
-                    e.getMessage());
-              } finally {
-                waitingOutcomes.release();
-              }
-            });
+        .start(() -> {
+          try (HookChain chain = hooks.get()) {
+            // If a hook ends the process, the outcome must survive, or the mail is sent again.
+            outcomes.written().join();
+            work.outcomeHooks(outcome.claim(), () -> chain.outcome(converted(outcome)));
+          } catch (IncidentException e) {
+            LOG.warn(
+                "outcome not passed to all hooks id={} reason=\"{}\"",
+                outcome.claim().messageId(),
+                e.getMessage());
+          } finally {
+            waitingOutcomes.release();
+          }
+        });
   }
 
   private static DeliveryOutcome converted(Outcome outcome) {

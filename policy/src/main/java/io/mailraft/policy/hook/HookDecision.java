@@ -180,11 +180,9 @@ public record HookDecision(
    * Writes delay, DKIM keys and notes to an envelope. Its time of acceptance must be set before.
    */
   public void writeTo(Envelope.Builder envelope) {
-    defer.ifPresent(
-        delay ->
-            envelope.setSendAtMillis(
-                Math.max(
-                    envelope.getSendAtMillis(), envelope.getAcceptedMillis() + delay.toMillis())));
+    defer.ifPresent(delay ->
+        envelope.setSendAtMillis(
+            Math.max(envelope.getSendAtMillis(), envelope.getAcceptedMillis() + delay.toMillis())));
     dkim.ifPresent(envelope::setDkim);
     envelope.addAllNotes(notes);
   }

@@ -112,9 +112,8 @@ final class HookDecisionReader {
   private static String keyField(JsonNode key, String name) throws IOException {
     return text(key, name)
         .filter(text -> !text.isEmpty())
-        .orElseThrow(
-            () ->
-                new IOException("a key of dkim.keys needs domainName, keySelector and privateKey"));
+        .orElseThrow(() ->
+            new IOException("a key of dkim.keys needs domainName, keySelector and privateKey"));
   }
 
   /** Returns whether a field is missing, null or false, which all mean that it is not set. */

@@ -60,14 +60,13 @@ public record HookLogins(Supplier<HookChain> hooks, BooleanSupplier loaded)
     // Callers can be event loops. Each waiting login belongs to a session or request.
     Thread.ofVirtual()
         .name("login-hooks")
-        .start(
-            () -> {
-              try (HookChain chain = hooks.get()) {
-                result.complete(ask(chain, credentials, client, transport));
-              } catch (RuntimeException e) {
-                result.completeExceptionally(e); // The authenticator logs it.
-              }
-            });
+        .start(() -> {
+          try (HookChain chain = hooks.get()) {
+            result.complete(ask(chain, credentials, client, transport));
+          } catch (RuntimeException e) {
+            result.completeExceptionally(e); // The authenticator logs it.
+          }
+        });
     return result;
   }
 

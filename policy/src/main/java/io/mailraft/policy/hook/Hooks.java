@@ -273,10 +273,9 @@ public final class Hooks implements AutoCloseable {
       events = List.of(new UnavailablePlugin(reason));
     }
     return events.stream()
-        .map(
-            event ->
-                new BoundHook(
-                    config.name(), event, Optional.empty(), config.onError(), () -> {}, metrics))
+        .map(event ->
+            new BoundHook(
+                config.name(), event, Optional.empty(), config.onError(), () -> {}, metrics))
         .toList();
   }
 

@@ -153,9 +153,8 @@ final class MessageView implements Message {
     Optional<SmtpPath> path =
         SmtpPath.parse(text, 0)
             .filter(parsed -> parsed.hasDomain() && parsed.end() == text.length());
-    return path.orElseThrow(
-        () ->
-            new IllegalArgumentException(
-                "'" + address + "' is not an address such as ann@example.com"));
+    return path.orElseThrow(() ->
+        new IllegalArgumentException(
+            "'" + address + "' is not an address such as ann@example.com"));
   }
 }

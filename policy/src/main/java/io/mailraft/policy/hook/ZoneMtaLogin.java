@@ -73,10 +73,9 @@ final class ZoneMtaLogin implements AutoCloseable {
         .headers()
         .firstValue(USER_HEADER)
         .filter(Credentials::isName)
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "token accepted without an account name; expected the header " + USER_HEADER));
+        .orElseThrow(() ->
+            new IOException(
+                "token accepted without an account name; expected the header " + USER_HEADER));
   }
 
   /**

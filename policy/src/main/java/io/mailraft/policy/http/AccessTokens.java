@@ -187,16 +187,14 @@ public final class AccessTokens implements SecretReader {
    */
   void check(Map<ZoneSecurity.Login, String> logins, boolean testsUnused, Findings findings) {
     results.keySet().retainAll(logins.keySet());
-    logins.forEach(
-        (login, zone) -> {
-          Result last =
-              results.computeIfAbsent(login, _ -> result(Optional.empty(), FIRST_TEST_DELAY));
-          last.failure().ifPresent(failure -> findings.add(problem(zone, failure)));
-          if ((testsUnused || last.failure().isPresent())
-              && nanoClock.getAsLong() - last.dueNanos() >= 0) {
-            var _ = accessToken(login); // The request stores its result.
-          }
-        });
+    logins.forEach((login, zone) -> {
+      Result last = results.computeIfAbsent(login, _ -> result(Optional.empty(), FIRST_TEST_DELAY));
+      last.failure().ifPresent(failure -> findings.add(problem(zone, failure)));
+      if ((testsUnused || last.failure().isPresent())
+          && nanoClock.getAsLong() - last.dueNanos() >= 0) {
+        var _ = accessToken(login); // The request stores its result.
+      }
+    });
   }
 
   private Result result(Optional<Exception> failure, Duration untilNext) {
@@ -219,18 +217,17 @@ public final class AccessTokens implements SecretReader {
     Request request = new Request(nowNanos);
     Thread.ofVirtual()
         .name("access-token")
-        .start(
-            () -> {
-              try {
-                String token = token(login, request);
-                results.put(login, result(Optional.empty(), TEST_INTERVAL));
-                request.token.complete(token);
-              } catch (IOException | RuntimeException e) {
-                LOG.warn("no access token user={} error=\"{}\"", login.user(), e.getMessage());
-                results.put(login, result(Optional.of(e), RETRY_INTERVAL));
-                request.token.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            String token = token(login, request);
+            results.put(login, result(Optional.empty(), TEST_INTERVAL));
+            request.token.complete(token);
+          } catch (IOException | RuntimeException e) {
+            LOG.warn("no access token user={} error=\"{}\"", login.user(), e.getMessage());
+            results.put(login, result(Optional.of(e), RETRY_INTERVAL));
+            request.token.completeExceptionally(e);
+          }
+        });
     return request;
   }
 

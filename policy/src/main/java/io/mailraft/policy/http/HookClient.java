@@ -115,14 +115,13 @@ public final class HookClient implements AutoCloseable {
 
   private CompletableFuture<Answer> send(HttpRequest request) {
     return HttpClients.send(client, request, RESPONSE_BYTES_MAX, timeout)
-        .whenComplete(
-            (answer, failure) -> {
-              if (failure != null || PROXY_ERRORS.contains(answer.statusCode())) {
-                breaker.onFailure();
-              } else {
-                breaker.onSuccess();
-              }
-            })
+        .whenComplete((answer, failure) -> {
+          if (failure != null || PROXY_ERRORS.contains(answer.statusCode())) {
+            breaker.onFailure();
+          } else {
+            breaker.onSuccess();
+          }
+        })
         .thenApply(answer -> new Answer(answer.statusCode(), answer.headers(), answer.body()));
   }
 

@@ -86,10 +86,9 @@ public record MilterReply(Action action, Optional<Decision.Refuse> refusal) {
     }
     boolean permanent = action == Action.REJECT;
     Decision.Refuse given =
-        refusal.orElseGet(
-            () ->
-                new Decision.Refuse(
-                    permanent ? 550 : 451, permanent ? "5.7.1" : "4.7.1", "Recipient refused"));
+        refusal.orElseGet(() ->
+            new Decision.Refuse(
+                permanent ? 550 : 451, permanent ? "5.7.1" : "4.7.1", "Recipient refused"));
     String text = "<" + UNPRINTABLE.replaceFrom(recipient, '?') + ">: " + given.text();
     return new MilterReply(
         action, Optional.of(new Decision.Refuse(given.code(), given.enhancedCode(), text)));

@@ -212,12 +212,11 @@ public final class MilterSession implements AutoCloseable {
     }
     Data data = new Data().octet(stage.command());
     Set<String> requested = requestedMacros.get(stage);
-    macros.forEach(
-        (name, value) -> {
-          if (requested == null || requested.contains(name) || requested.contains(bare(name))) {
-            data.text(name).text(value);
-          }
-        });
+    macros.forEach((name, value) -> {
+      if (requested == null || requested.contains(name) || requested.contains(bare(name))) {
+        data.text(name).text(value);
+      }
+    });
     connection.write('D', data);
   }
 

@@ -96,11 +96,10 @@ public final class AddressRewriting implements HeaderHook {
     // recipients are the same afterwards.
     Optional<Map.Entry<String, String>> next = Optional.empty();
     do {
-      next.ifPresent(
-          change -> {
-            changes.remove(change.getKey());
-            message.replaceRecipient(change.getKey(), change.getValue());
-          });
+      next.ifPresent(change -> {
+        changes.remove(change.getKey());
+        message.replaceRecipient(change.getKey(), change.getValue());
+      });
       next =
           changes.entrySet().stream()
               .filter(change -> !changes.containsKey(change.getValue()))

@@ -94,14 +94,13 @@ final class AddressRules {
 
   private static Optional<Parts> parts(String address) {
     return parse(address)
-        .flatMap(
-            path -> {
-              if (!path.hasDomain()) {
-                return Optional.of(new Parts(unquoted(path.address()), Optional.empty()));
-              }
-              return EmailAddresses.domainOf(path.address())
-                  .map(domain -> new Parts(unquoted(path.localPart()), Optional.of(domain)));
-            });
+        .flatMap(path -> {
+          if (!path.hasDomain()) {
+            return Optional.of(new Parts(unquoted(path.address()), Optional.empty()));
+          }
+          return EmailAddresses.domainOf(path.address())
+              .map(domain -> new Parts(unquoted(path.localPart()), Optional.of(domain)));
+        });
   }
 
   private static Optional<SmtpPath> parse(String address) {

@@ -28,11 +28,10 @@ final class ConditionCheck {
     this.message = message;
     this.senderDomain = Suppliers.memoize(() -> senderDomain(message));
     this.recipientDomains =
-        Suppliers.memoize(
-            () ->
-                message.recipients().stream()
-                    .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
-                    .collect(Collectors.toSet()));
+        Suppliers.memoize(() ->
+            message.recipients().stream()
+                .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
+                .collect(Collectors.toSet()));
   }
 
   boolean matches(RuleCondition condition) {

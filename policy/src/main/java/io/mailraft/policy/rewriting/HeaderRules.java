@@ -38,12 +38,11 @@ public final class HeaderRules implements HeaderHook {
       rule.remove().forEach(name -> remove(headers, name));
       rule.set().forEach((name, template) -> set(message, name, template));
       rule.add()
-          .forEach(
-              (name, template) -> {
-                if (headers.values(name).isEmpty()) {
-                  set(message, name, template);
-                }
-              });
+          .forEach((name, template) -> {
+            if (headers.values(name).isEmpty()) {
+              set(message, name, template);
+            }
+          });
     }
     return Decision.CONTINUE;
   }

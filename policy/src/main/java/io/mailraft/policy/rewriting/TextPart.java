@@ -212,11 +212,10 @@ final class TextPart {
     }
     StringBuilder result = new StringBuilder();
     html.codePoints()
-        .forEach(
-            c -> {
-              String character = Character.toString(c);
-              result.append(encoder.canEncode(character) ? character : "&#" + c + ";");
-            });
+        .forEach(c -> {
+          String character = Character.toString(c);
+          result.append(encoder.canEncode(character) ? character : "&#" + c + ";");
+        });
     return result.toString();
   }
 

@@ -130,11 +130,10 @@ final class ContentCheckHook implements ContentHook, AutoCloseable {
     return scan.refusal()
         .filter(refusal -> refusal.code() / 100 == replyClass)
         .<Decision>map(refusal -> refusal)
-        .orElseGet(
-            () ->
-                replyClass == 5
-                    ? Decision.refuse(550, "5.7.1", "Message refused by a content check")
-                    : Decision.refuse(451, "4.7.1", "Try again later"));
+        .orElseGet(() ->
+            replyClass == 5
+                ? Decision.refuse(550, "5.7.1", "Message refused by a content check")
+                : Decision.refuse(451, "4.7.1", "Try again later"));
   }
 
   private static String reason(ScanResult scan) {

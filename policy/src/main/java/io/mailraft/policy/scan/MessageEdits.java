@@ -138,11 +138,10 @@ final class MessageEdits {
       remove(named(name));
     } else {
       find(number, name)
-          .ifPresent(
-              slot -> {
-                slot.sameName.remove(slot);
-                headersChanged |= fields.remove(slot);
-              });
+          .ifPresent(slot -> {
+            slot.sameName.remove(slot);
+            headersChanged |= fields.remove(slot);
+          });
     }
   }
 

@@ -94,10 +94,9 @@ final class RspamdReply {
     milter
         .path("remove_headers")
         .properties()
-        .forEach(
-            field ->
-                values(field.getValue())
-                    .forEach(number -> edits.removeHeader(number.asInt(), field.getKey())));
+        .forEach(field ->
+            values(field.getValue())
+                .forEach(number -> edits.removeHeader(number.asInt(), field.getKey())));
     milter
         .path("add_headers")
         .properties()

@@ -108,14 +108,13 @@ final class RspamdScanner implements Scanner {
     secrets.values(config.secretHeaders()).forEach(request::setHeader);
     return request
         .POST(
-            HttpRequest.BodyPublishers.ofInputStream(
-                () -> {
-                  try {
-                    return content.openMessage();
-                  } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                  }
-                }))
+            HttpRequest.BodyPublishers.ofInputStream(() -> {
+              try {
+                return content.openMessage();
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            }))
         .build();
   }
 

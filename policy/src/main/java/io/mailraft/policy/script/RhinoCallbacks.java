@@ -107,12 +107,8 @@ public final class RhinoCallbacks {
             ClassFile.ClassHierarchyResolverOption.of(
                 ClassHierarchyResolver.ofResourceParsing(neighbour.getClassLoader())));
     Predicate<MethodModel> changed =
-        methods.and(
-            method ->
-                method
-                    .code()
-                    .filter(code -> code.elementStream().anyMatch(instructions))
-                    .isPresent());
+        methods.and(method ->
+            method.code().filter(code -> code.elementStream().anyMatch(instructions)).isPresent());
     try (InputStream in = neighbour.getResourceAsStream(name + ".class")) {
       ClassModel original = files.parse(Objects.requireNonNull(in, name).readAllBytes());
       if (original.methods().stream().noneMatch(changed)) {

@@ -389,21 +389,17 @@ final class ScriptLibrary {
         global,
         "refuse",
         (_, _, _, values) ->
-            decision(
-                () ->
-                    Decision.refuse(
-                        (int) ScriptRuntime.toInteger(values, 0),
-                        text(values, 1),
-                        text(values, 2))));
+            decision(() ->
+                Decision.refuse(
+                    (int) ScriptRuntime.toInteger(values, 0), text(values, 1), text(values, 2))));
     define(
         global,
         global,
         "defer",
         (_, _, _, values) ->
-            decision(
-                () ->
-                    Decision.defer(
-                        Duration.ofMillis((long) (1000 * ScriptRuntime.toNumber(values, 0))))));
+            decision(() ->
+                Decision.defer(
+                    Duration.ofMillis((long) (1000 * ScriptRuntime.toNumber(values, 0))))));
     define(
         global,
         global,

@@ -129,14 +129,13 @@ public final class AutomaticSuppression implements OutcomeSink {
     return settings
         .get()
         .unknownRecipients()
-        .map(
-            time ->
-                entry(
-                    recipient,
-                    account,
-                    ReplyCategory.RECIPIENT_UNKNOWN.id(),
-                    message,
-                    Optional.of(time)));
+        .map(time ->
+            entry(
+                recipient,
+                account,
+                ReplyCategory.RECIPIENT_UNKNOWN.id(),
+                message,
+                Optional.of(time)));
   }
 
   /**

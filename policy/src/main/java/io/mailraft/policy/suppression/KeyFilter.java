@@ -106,11 +106,10 @@ final class KeyFilter implements KeyValueTable.Listener {
       }
       // Entries can have been added after the first count, and before changes reached the filter.
       long[] added = {0};
-      forEachPage(
-          page -> {
-            page.forEach(filter::put);
-            added[0] += page.size();
-          });
+      forEachPage(page -> {
+        page.forEach(filter::put);
+        added[0] += page.size();
+      });
       synchronized (this) {
         next = Optional.empty();
         if (before == replacements) { // Otherwise, the pages can be of two databases.

@@ -350,11 +350,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
             NAMESPACE,
             key(entry.account(), entry.address(), entry.list()),
             current ->
-                current.map(
-                    stored ->
-                        stored.equals(entry.stored())
-                            ? stored.toBuilder().clearEventPending().build()
-                            : stored));
+                current.map(stored ->
+                    stored.equals(entry.stored())
+                        ? stored.toBuilder().clearEventPending().build()
+                        : stored));
   }
 
   /**
@@ -470,14 +469,13 @@ public final class SuppressionList implements KeyValueTable.Listener {
     Map<Integer, String> refused = new HashMap<>();
     List<EntryChange> writes = new ArrayList<>();
     try {
-      entries.commit(
-          () -> {
-            Counts counts = new Counts();
-            refused.clear();
-            writes.clear();
-            writes.addAll(changes(batch, author, counts, refused));
-            return writes.isEmpty() ? List.of() : counts.with(writes);
-          });
+      entries.commit(() -> {
+        Counts counts = new Counts();
+        refused.clear();
+        writes.clear();
+        writes.addAll(changes(batch, author, counts, refused));
+        return writes.isEmpty() ? List.of() : counts.with(writes);
+      });
     } finally {
       writer.unlock();
     }
@@ -490,38 +488,37 @@ public final class SuppressionList implements KeyValueTable.Listener {
     SuppressionSettings limits = settings.get();
     long now = clock.millis();
     List<EntryChange> writes = new ArrayList<>(batch.size());
-    batch.forEach(
-        (key, edit) -> {
-          Optional<Row<StoredSuppression>> row = entries.get(NAMESPACE, key);
-          long revision = row.map(Row::revision).orElse(0L);
-          int added = (edit.value().isPresent() ? 1 : 0) - (row.isPresent() ? 1 : 0);
-          boolean forAll = edit.account().equals(ALL_ACCOUNTS);
-          long limit =
-              (long) (author == Author.RECIPIENT ? RECIPIENTS_LIMIT_FACTOR : 1)
-                  * (forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount());
-          if (author == Author.RESTRICTED_CLIENT
-              && row.filter(found -> entry(found).isByRecipient(now)).isPresent()) {
-            refused.put(edit.position(), PROTECTED);
-          } else if (added > 0 && counts.of(edit.account()) >= limit) {
-            refused.put(
-                edit.position(),
-                "exceeds the limit of %d entries %s; remove entries, or raise suppression.%s"
-                    .formatted(
-                        limit,
-                        forAll ? "for all mail" : "of the account",
-                        forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
-          } else if (author == Author.RECIPIENT && row.isPresent()) {
-            edit.value()
-                .flatMap(next -> strengthened(entry(row.get()), next, now))
-                .ifPresent(next -> writes.add(NAMESPACE.put(key, next, revision)));
-          } else if (row.isPresent() || edit.value().isPresent()) {
-            counts.add(edit.account(), added);
-            writes.add(
-                edit.value().isPresent()
-                    ? NAMESPACE.put(key, edit.value().get(), revision)
-                    : NAMESPACE.delete(key, revision));
-          }
-        });
+    batch.forEach((key, edit) -> {
+      Optional<Row<StoredSuppression>> row = entries.get(NAMESPACE, key);
+      long revision = row.map(Row::revision).orElse(0L);
+      int added = (edit.value().isPresent() ? 1 : 0) - (row.isPresent() ? 1 : 0);
+      boolean forAll = edit.account().equals(ALL_ACCOUNTS);
+      long limit =
+          (long) (author == Author.RECIPIENT ? RECIPIENTS_LIMIT_FACTOR : 1)
+              * (forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount());
+      if (author == Author.RESTRICTED_CLIENT
+          && row.filter(found -> entry(found).isByRecipient(now)).isPresent()) {
+        refused.put(edit.position(), PROTECTED);
+      } else if (added > 0 && counts.of(edit.account()) >= limit) {
+        refused.put(
+            edit.position(),
+            "exceeds the limit of %d entries %s; remove entries, or raise suppression.%s"
+                .formatted(
+                    limit,
+                    forAll ? "for all mail" : "of the account",
+                    forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
+      } else if (author == Author.RECIPIENT && row.isPresent()) {
+        edit.value()
+            .flatMap(next -> strengthened(entry(row.get()), next, now))
+            .ifPresent(next -> writes.add(NAMESPACE.put(key, next, revision)));
+      } else if (row.isPresent() || edit.value().isPresent()) {
+        counts.add(edit.account(), added);
+        writes.add(
+            edit.value().isPresent()
+                ? NAMESPACE.put(key, edit.value().get(), revision)
+                : NAMESPACE.delete(key, revision));
+      }
+    });
     return writes;
   }
 
@@ -582,11 +579,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
     List<EntryChange> with(List<EntryChange> changes) {
       List<EntryChange> all = new ArrayList<>(changes);
       // Also a 0 is written: a write of deletions only would not fail if its entries are gone.
-      numbers.forEach(
-          (account, number) ->
-              all.add(
-                  COUNTS.put(
-                      key(account, ""), Math.max(0, number), revisions.getOrDefault(account, 0L))));
+      numbers.forEach((account, number) ->
+          all.add(
+              COUNTS.put(
+                  key(account, ""), Math.max(0, number), revisions.getOrDefault(account, 0L))));
       return all;
     }
   }

@@ -136,11 +136,10 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
   @Test
   void a_token_is_whose_the_application_says() throws Exception {
     HookServer server =
-        server(
-            exchange -> {
-              exchange.getResponseHeaders().set("X-Authenticated-User", "carol");
-              exchange.sendResponseHeaders(200, -1);
-            });
+        server(exchange -> {
+          exchange.getResponseHeaders().set("X-Authenticated-User", "carol");
+          exchange.sendResponseHeaders(200, -1);
+        });
     Authenticator authenticator = byHook(server.config("", TIMEOUT));
     assertThat(ask(authenticator, new Token("opaque"), HERE)).isEqualTo(admitted("carol"));
     assertThat(server.asked.getFirst().authorization()).isEqualTo("Bearer opaque");
@@ -183,21 +182,20 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
     AtomicInteger calls = new AtomicInteger();
     try (ServerSocket nonsense = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try {
-                  while (true) {
-                    try (Socket socket = nonsense.accept()) {
-                      calls.incrementAndGet();
-                      socket
-                          .getOutputStream()
-                          .write("* OK IMAP ready\r\n".getBytes(StandardCharsets.US_ASCII));
-                    }
-                  }
-                } catch (IOException e) {
-                  calls.addAndGet(0); // The test has closed the socket.
+          .start(() -> {
+            try {
+              while (true) {
+                try (Socket socket = nonsense.accept()) {
+                  calls.incrementAndGet();
+                  socket
+                      .getOutputStream()
+                      .write("* OK IMAP ready\r\n".getBytes(StandardCharsets.US_ASCII));
                 }
-              });
+              }
+            } catch (IOException e) {
+              calls.addAndGet(0); // The test has closed the socket.
+            }
+          });
       Authenticator authenticator =
           byHook(
               HookServer.zoneMta(
@@ -221,13 +219,12 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
 
   /** Starts a hook that accepts the password "right" for every account. */
   private HookServer rightIsRight() throws IOException {
-    return server(
-        exchange -> {
-          String header = exchange.getRequestHeaders().getFirst("Authorization");
-          String pair =
-              new String(Base64.getDecoder().decode(header.substring(6)), StandardCharsets.UTF_8);
-          exchange.sendResponseHeaders(pair.endsWith(":right") ? 200 : 401, -1);
-        });
+    return server(exchange -> {
+      String header = exchange.getRequestHeaders().getFirst("Authorization");
+      String pair =
+          new String(Base64.getDecoder().decode(header.substring(6)), StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(pair.endsWith(":right") ? 200 : 401, -1);
+    });
   }
 
   /** Checks all credentials in parallel, because each limited answer takes a second. */
@@ -352,13 +349,11 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
   @Test
   void guesses_at_tokens_are_limited_but_not_the_tokens_of_others() throws Exception {
     HookServer server =
-        server(
-            exchange -> {
-              boolean right =
-                  exchange.getRequestHeaders().getFirst("Authorization").endsWith("right");
-              exchange.getResponseHeaders().set("X-Authenticated-User", "carol");
-              exchange.sendResponseHeaders(right ? 200 : 401, -1);
-            });
+        server(exchange -> {
+          boolean right = exchange.getRequestHeaders().getFirst("Authorization").endsWith("right");
+          exchange.getResponseHeaders().set("X-Authenticated-User", "carol");
+          exchange.sendResponseHeaders(right ? 200 : 401, -1);
+        });
     Authenticator authenticator = limited(server, 2, 100);
     // Tokens with the same beginning, as JWTs have it, are not one account.
     for (int guess = 0; guess < 2 * ACCOUNTS_FACTOR; guess++) {
@@ -378,10 +373,9 @@ final class ZoneMtaLoginTest extends AuthenticatorCase {
   @Test
   void what_the_application_says_of_one_transport_holds_for_no_other() throws Exception {
     HookServer server =
-        server(
-            exchange ->
-                exchange.sendResponseHeaders(
-                    exchange.getRequestURI().getQuery().equals("transport=SMTP") ? 200 : 403, -1));
+        server(exchange ->
+            exchange.sendResponseHeaders(
+                exchange.getRequestURI().getQuery().equals("transport=SMTP") ? 200 : 403, -1));
     Authenticator authenticator = byHook(server.config("/", TIMEOUT));
     assertThat(ask(authenticator, new Password("alice", "right"), HERE, Transport.SMTP))
         .isEqualTo(admitted("alice"));

@@ -62,19 +62,18 @@ final class MilterFailureTest {
   /** Accepts one connection, sends the bytes, and ends its side. */
   private void answer(byte[]... answers) {
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try (Socket socket = server.accept();
-                  InputStream input = socket.getInputStream()) {
-                for (byte[] answer : answers) {
-                  socket.getOutputStream().write(answer);
-                }
-                socket.shutdownOutput();
-                input.transferTo(ByteArrayOutputStream.nullOutputStream());
-              } catch (IOException e) {
-                // The session under test has ended.
-              }
-            });
+        .start(() -> {
+          try (Socket socket = server.accept();
+              InputStream input = socket.getInputStream()) {
+            for (byte[] answer : answers) {
+              socket.getOutputStream().write(answer);
+            }
+            socket.shutdownOutput();
+            input.transferTo(ByteArrayOutputStream.nullOutputStream());
+          } catch (IOException e) {
+            // The session under test has ended.
+          }
+        });
   }
 
   private MilterReply check() throws IOException {
@@ -140,15 +139,14 @@ final class MilterFailureTest {
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     Thread caller =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try {
-                    check();
-                    failure.complete(new AssertionError("the check has a result"));
-                  } catch (IOException e) {
-                    failure.complete(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                check();
+                failure.complete(new AssertionError("the check has a result"));
+              } catch (IOException e) {
+                failure.complete(e);
+              }
+            });
     try (Socket silent = server.accept()) {
       assertThat(silent.getInputStream().read()).isZero();
       caller.interrupt();

@@ -102,9 +102,8 @@ class DeliveryWorkTest {
     try {
       List<Thread> sessions =
           IntStream.range(0, clients)
-              .mapToObj(
-                  _ ->
-                      Thread.ofVirtual().start(() -> ComputePool.SHARED.run("template", end::join)))
+              .mapToObj(_ ->
+                  Thread.ofVirtual().start(() -> ComputePool.SHARED.run("template", end::join)))
               .toList();
       Await.until(
           TIMEOUT,
@@ -133,10 +132,8 @@ class DeliveryWorkTest {
         "the others wait or have ended",
         () ->
             others.stream()
-                .allMatch(
-                    other ->
-                        other.thread().getState() == Thread.State.WAITING
-                            || other.result().isDone()));
+                .allMatch(other ->
+                    other.thread().getState() == Thread.State.WAITING || other.result().isDone()));
     end.complete(true);
 
     assertThat(suspect.result().get()).isTrue();

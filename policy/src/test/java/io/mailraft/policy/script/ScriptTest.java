@@ -242,11 +242,10 @@ class ScriptTest {
   @Test
   void i13_memory_is_also_measured_for_a_caller_on_a_virtual_thread() {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      assertThatThrownBy(
-              () ->
-                  threads
-                      .submit(() -> sender(LONG + "s = s.slice(0, 30000); for (;;) RegExp(s)"))
-                      .get())
+      assertThatThrownBy(() ->
+              threads
+                  .submit(() -> sender(LONG + "s = s.slice(0, 30000); for (;;) RegExp(s)"))
+                  .get())
           .hasMessageContaining("policy: the script has allocated more than 16 MiB");
     }
   }

@@ -347,16 +347,15 @@ class SuppressionListTest {
   @Test
   void a_repeated_unsubscription_adds_only_an_event_that_has_failed() throws Exception {
     AutomaticSuppression automatic = automatic(list);
-    assertThatThrownBy(
-            () ->
-                automatic.addUnsubscription(
-                    "ada@twice.example",
-                    "twice",
-                    "news",
-                    "1",
-                    _ -> {
-                      throw new QueueException(QueueException.Reason.NO_MAJORITY, "test");
-                    }))
+    assertThatThrownBy(() ->
+            automatic.addUnsubscription(
+                "ada@twice.example",
+                "twice",
+                "news",
+                "1",
+                _ -> {
+                  throw new QueueException(QueueException.Reason.NO_MAJORITY, "test");
+                }))
         .isInstanceOf(QueueException.class);
     assertThat(list.find("twice", "news", "ada@twice.example", "twice.example")).isPresent();
     List<Long> events = new ArrayList<>();
@@ -441,9 +440,8 @@ class SuppressionListTest {
     for (String name : List.of("d", "e", "f")) {
       automatic.addUnsubscription(name + "@limit.example", "reserve", "news", "1", events::add);
     }
-    assertThatThrownBy(
-            () ->
-                automatic.addUnsubscription("g@limit.example", "reserve", "news", "1", events::add))
+    assertThatThrownBy(() ->
+            automatic.addUnsubscription("g@limit.example", "reserve", "news", "1", events::add))
         .hasMessageContaining("limit of 6");
     assertThat(events).hasSize(3);
   }

@@ -281,18 +281,17 @@ public final class ClaimReceiver
           leader
               .get()
               .subscribe(number, request, receiver(ownGeneration))
-              .whenComplete(
-                  (opened, failure) -> {
-                    if (failure == null) {
-                      onSubscribed(ownGeneration, opened);
-                    } else {
-                      LOG.debug(
-                          "claim subscription failed, retrying shard={} error={}",
-                          shard.number(),
-                          failure.toString());
-                      retry(ownGeneration);
-                    }
-                  });
+              .whenComplete((opened, failure) -> {
+                if (failure == null) {
+                  onSubscribed(ownGeneration, opened);
+                } else {
+                  LOG.debug(
+                      "claim subscription failed, retrying shard={} error={}",
+                      shard.number(),
+                      failure.toString());
+                  retry(ownGeneration);
+                }
+              });
     } finally {
       subscriptionLock.unlock();
     }
@@ -308,13 +307,12 @@ public final class ClaimReceiver
             .addAllLimits(limits.values());
     changes.clear();
     wantedChanged = false;
-    holding.forEach(
-        (held, ref) -> {
-          if (held.epoch() == lease.epoch()) {
-            // With the names of their lanes, the claims could exceed the size of a frame.
-            builder.addHolding(ref.toBuilder().clearZone().clearDomain());
-          }
-        });
+    holding.forEach((held, ref) -> {
+      if (held.epoch() == lease.epoch()) {
+        // With the names of their lanes, the claims could exceed the size of a frame.
+        builder.addHolding(ref.toBuilder().clearZone().clearDomain());
+      }
+    });
     return builder.build();
   }
 

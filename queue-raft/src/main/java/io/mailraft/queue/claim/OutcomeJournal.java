@@ -245,12 +245,11 @@ public final class OutcomeJournal implements AutoCloseable {
       // The waiting outcomes are written to the new file afterwards.
       kept = new ArrayList<>(open.size());
       long firstWaiting = waiting.isEmpty() ? Long.MAX_VALUE : waiting.getFirst();
-      open.forEach(
-          (ticket, outcomes) -> {
-            if (ticket < firstWaiting) {
-              kept.add(outcomes);
-            }
-          });
+      open.forEach((ticket, outcomes) -> {
+        if (ticket < firstWaiting) {
+          kept.add(outcomes);
+        }
+      });
     }
     try {
       RandomAccessFile before = out;

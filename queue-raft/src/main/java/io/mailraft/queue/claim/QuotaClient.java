@@ -55,10 +55,8 @@ public final class QuotaClient implements AutoCloseable {
     this.quotas = quotas;
     this.timeout = timeout;
     this.thread = new QuotaRequestThread(quotas, this::send);
-    stateMachine.onQuotas(
-        decision ->
-            held.get()
-                .ifPresent(lease -> thread.onDecision(decision, lease.node(), lease.epoch())));
+    stateMachine.onQuotas(decision ->
+        held.get().ifPresent(lease -> thread.onDecision(decision, lease.node(), lease.epoch())));
   }
 
   /** Returns the thread that holds this node's shares and requests more units. */

@@ -31,16 +31,13 @@ public final class ThrottleClient implements AutoCloseable {
     this.control = control;
     this.held = held;
     this.thread = new SlotRequestThread(this::send, spacings);
-    reports.addListener(
-        (_, report, _) -> {
-          if (report.hasThrottleTime()) {
-            thread.slots().onTime(report.getThrottleTime());
-          }
-        });
-    stateMachine.onSends(
-        decision ->
-            held.get()
-                .ifPresent(lease -> thread.onDecision(decision, lease.node(), lease.epoch())));
+    reports.addListener((_, report, _) -> {
+      if (report.hasThrottleTime()) {
+        thread.slots().onTime(report.getThrottleTime());
+      }
+    });
+    stateMachine.onSends(decision ->
+        held.get().ifPresent(lease -> thread.onDecision(decision, lease.node(), lease.epoch())));
   }
 
   /** Returns the thread that holds this node's permits and requests more. */

@@ -85,17 +85,15 @@ public final class AssignmentFollower implements AutoCloseable {
    */
   public void start(AssignmentListener listener, LongConsumer onApplied) {
     stateMachine.onChange(view -> run(() -> update(listener, onApplied)));
-    stateMachine.onRenewal(
-        renewal -> {
-          if (renewal.assignmentIndex() > 0) {
-            run(
-                () -> {
-                  if (handover.onApplied(renewal.lease(), renewal.assignmentIndex())) {
-                    publish(listener);
-                  }
-                });
+    stateMachine.onRenewal(renewal -> {
+      if (renewal.assignmentIndex() > 0) {
+        run(() -> {
+          if (handover.onApplied(renewal.lease(), renewal.assignmentIndex())) {
+            publish(listener);
           }
         });
+      }
+    });
   }
 
   /** Returns the current assignment; empty until the first cluster document was parsed. */
@@ -115,15 +113,14 @@ public final class AssignmentFollower implements AutoCloseable {
 
   private void run(Runnable task) {
     try {
-      thread.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (RuntimeException e) {
-              // The node continues with the previous assignment.
-              LOG.error("applying the new assignment failed", e);
-            }
-          });
+      thread.execute(() -> {
+        try {
+          task.run();
+        } catch (RuntimeException e) {
+          // The node continues with the previous assignment.
+          LOG.error("applying the new assignment failed", e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.trace("stopping", e);
     }
@@ -147,12 +144,11 @@ public final class AssignmentFollower implements AutoCloseable {
     if (view.document().version() != latestVersion) {
       parse(view.document(), listener);
     }
-    settings.ifPresent(
-        known -> {
-          handover.onCommitted(view, Assignments.of(view, known));
-          publish(listener);
-          reportApplied(listener, onApplied);
-        });
+    settings.ifPresent(known -> {
+      handover.onCommitted(view, Assignments.of(view, known));
+      publish(listener);
+      reportApplied(listener, onApplied);
+    });
   }
 
   private void parse(ClusterDocument document, AssignmentListener listener) {
@@ -211,10 +207,9 @@ public final class AssignmentFollower implements AutoCloseable {
    */
   private boolean isUnderstood(String zone) {
     return parsed.areas().stream()
-        .allMatch(
-            area ->
-                HARMLESS_AREAS.contains(area)
-                    || (area.startsWith("zones.") && !area.equals("zones." + zone)));
+        .allMatch(area ->
+            HARMLESS_AREAS.contains(area)
+                || (area.startsWith("zones.") && !area.equals("zones." + zone)));
   }
 
   /**

@@ -84,31 +84,26 @@ public final class Assignments {
     addProxiedSources(view, settings);
     this.turn = view.turn();
     Set<String> serving = new TreeSet<>();
-    settings.forEach(
-        (name, zone) -> {
-          List<Share> shares =
-              suspended.contains(name) ? List.of() : split(zone, candidates(zone, view));
-          zones.put(name, shares);
-          addNodeWeights(name);
-          if (shares.isEmpty() && !suspended.contains(name)) {
-            Set<String> causes = suspendedSources(zone, view, poolSources);
-            if (!causes.isEmpty()) {
-              suspendedSources.put(name, causes);
-            }
-          }
-          shares.stream()
-              .filter(share -> share.connections() > 0)
-              .forEach(
-                  share -> {
-                    serving.add(share.node());
-                    sources(share, view)
-                        .forEach(
-                            source ->
-                                nodesBySource
-                                    .computeIfAbsent(source, s -> new TreeSet<>())
-                                    .add(share.node()));
-                  });
-        });
+    settings.forEach((name, zone) -> {
+      List<Share> shares =
+          suspended.contains(name) ? List.of() : split(zone, candidates(zone, view));
+      zones.put(name, shares);
+      addNodeWeights(name);
+      if (shares.isEmpty() && !suspended.contains(name)) {
+        Set<String> causes = suspendedSources(zone, view, poolSources);
+        if (!causes.isEmpty()) {
+          suspendedSources.put(name, causes);
+        }
+      }
+      shares.stream()
+          .filter(share -> share.connections() > 0)
+          .forEach(share -> {
+            serving.add(share.node());
+            sources(share, view)
+                .forEach(source ->
+                    nodesBySource.computeIfAbsent(source, s -> new TreeSet<>()).add(share.node()));
+          });
+    });
     this.servingNodes = List.copyOf(serving);
   }
 
@@ -122,11 +117,10 @@ public final class Assignments {
     Set<String> pool =
         zone.pool().sources().stream().map(PoolSource::id).collect(Collectors.toUnmodifiableSet());
     return view.targets().active(SuspensionTarget.Kind.SOURCE).stream()
-        .filter(
-            source ->
-                pool.contains(source)
-                    || (!poolSources.contains(source)
-                        && (pool.isEmpty() || ownersOf(source).stream().anyMatch(pool::contains))))
+        .filter(source ->
+            pool.contains(source)
+                || (!poolSources.contains(source)
+                    && (pool.isEmpty() || ownersOf(source).stream().anyMatch(pool::contains))))
         .filter(
             source -> ownersOf(source).stream().anyMatch(node -> !view.drains().containsKey(node)))
         .collect(Collectors.toCollection(TreeSet::new));
@@ -213,18 +207,17 @@ public final class Assignments {
   private Map<String, List<String>> owners(ClusterState view) {
     Map<String, List<String>> owners = new HashMap<>();
     new TreeMap<>(view.nodes())
-        .forEach(
-            (name, node) -> {
-              if (node.live()) {
-                node.addresses()
-                    .getSourcesList()
-                    .forEach(
-                        source -> owners.computeIfAbsent(source, s -> new ArrayList<>()).add(name));
-                if (hasOwnAddress(node)) {
-                  owners.put(name, List.of(name));
-                }
-              }
-            });
+        .forEach((name, node) -> {
+          if (node.live()) {
+            node.addresses()
+                .getSourcesList()
+                .forEach(
+                    source -> owners.computeIfAbsent(source, s -> new ArrayList<>()).add(name));
+            if (hasOwnAddress(node)) {
+              owners.put(name, List.of(name));
+            }
+          }
+        });
     return owners;
   }
 
@@ -245,30 +238,28 @@ public final class Assignments {
   private List<Candidate> candidates(ZoneConfig zone, ClusterState view) {
     List<Candidate> candidates = new ArrayList<>();
     new TreeMap<>(view.nodes())
-        .forEach(
-            (name, node) -> {
-              if (!node.live() || view.drains().containsKey(name)) {
-                return;
-              }
-              List<PoolSource> pool = zone.pool().sources();
-              List<PoolSource> own =
-                  pool.stream()
-                      .filter(source -> ownersOf(source.id()).contains(name))
-                      .filter(source -> !isSuspended(source, view))
-                      .toList();
-              if (pool.isEmpty() && hasOwnAddress(node) && !excludedSources.contains(name)) {
-                candidates.add(new Candidate(node, List.of(), 1));
-              } else if (!own.isEmpty()) {
-                // If several nodes have an address, its weight is divided between them.
-                double weight =
-                    own.stream()
-                        .mapToDouble(
-                            source ->
-                                (double) source.weight() / deliveringOwners(source.id(), view))
-                        .sum();
-                candidates.add(new Candidate(node, own, weight));
-              }
-            });
+        .forEach((name, node) -> {
+          if (!node.live() || view.drains().containsKey(name)) {
+            return;
+          }
+          List<PoolSource> pool = zone.pool().sources();
+          List<PoolSource> own =
+              pool.stream()
+                  .filter(source -> ownersOf(source.id()).contains(name))
+                  .filter(source -> !isSuspended(source, view))
+                  .toList();
+          if (pool.isEmpty() && hasOwnAddress(node) && !excludedSources.contains(name)) {
+            candidates.add(new Candidate(node, List.of(), 1));
+          } else if (!own.isEmpty()) {
+            // If several nodes have an address, its weight is divided between them.
+            double weight =
+                own.stream()
+                    .mapToDouble(
+                        source -> (double) source.weight() / deliveringOwners(source.id(), view))
+                    .sum();
+            candidates.add(new Candidate(node, own, weight));
+          }
+        });
     return candidates;
   }
 
@@ -340,10 +331,9 @@ public final class Assignments {
     }
     spareNodes.put(zone.name(), lend(parts, order, borrowers));
     return candidates.stream()
-        .map(
-            candidate ->
-                new Share(
-                    candidate.node(), candidate.sources(), parts.getOrDefault(candidate.node(), 0)))
+        .map(candidate ->
+            new Share(
+                candidate.node(), candidate.sources(), parts.getOrDefault(candidate.node(), 0)))
         .toList();
   }
 

@@ -93,21 +93,20 @@ public record AutomaticActionState(Map<String, StoredAction> all, ReceiverAction
 
   private static Optional<ReceiverAction> action(String key, StoredAction row) {
     return rule(row.getRule())
-        .map(
-            rule ->
-                new ReceiverAction(
-                    key,
-                    rule,
-                    row.getZone(),
-                    row.getSite(),
-                    row.getSource(),
-                    row.getRatePerMinute() == 0
-                        ? Optional.empty()
-                        : Optional.of(new Rate(row.getRatePerMinute(), Duration.ofMinutes(1))),
-                    row.getReply(),
-                    row.getSinceMillis(),
-                    row.getUntilMillis(),
-                    Optional.of(row.getSender()).filter(text -> !text.isEmpty()).map(Sender::parse),
-                    Optional.of(row.getDomain()).filter(domain -> !domain.isEmpty())));
+        .map(rule ->
+            new ReceiverAction(
+                key,
+                rule,
+                row.getZone(),
+                row.getSite(),
+                row.getSource(),
+                row.getRatePerMinute() == 0
+                    ? Optional.empty()
+                    : Optional.of(new Rate(row.getRatePerMinute(), Duration.ofMinutes(1))),
+                row.getReply(),
+                row.getSinceMillis(),
+                row.getUntilMillis(),
+                Optional.of(row.getSender()).filter(text -> !text.isEmpty()).map(Sender::parse),
+                Optional.of(row.getDomain()).filter(domain -> !domain.isEmpty())));
   }
 }

@@ -502,11 +502,10 @@ public final class ControlStateMachine implements ReplicatedState {
         nodes.values().stream()
             .filter(node -> node.isRemovedBefore(at.stampMillis() - NUMBER_REUSE.toMillis()))
             .min(Comparator.comparingLong(NodeRecord::incarnation));
-    first.ifPresent(
-        node -> {
-          nodes.remove(node.name());
-          batch.delete(NODE, node.name().getBytes(StandardCharsets.UTF_8));
-        });
+    first.ifPresent(node -> {
+      nodes.remove(node.name());
+      batch.delete(NODE, node.name().getBytes(StandardCharsets.UTF_8));
+    });
     return first.map(node -> OptionalInt.of(node.number())).orElseGet(OptionalInt::empty);
   }
 

@@ -114,11 +114,10 @@ public final class KeyValueTable {
 
   void applied() {
     if (!changed.isEmpty()) {
-      changed.forEach(
-          (namespace, keys) ->
-              listeners
-                  .getOrDefault(namespace, List.of())
-                  .forEach(listener -> listener.onChange(List.copyOf(keys))));
+      changed.forEach((namespace, keys) ->
+          listeners
+              .getOrDefault(namespace, List.of())
+              .forEach(listener -> listener.onChange(List.copyOf(keys))));
       changed.clear();
     }
   }

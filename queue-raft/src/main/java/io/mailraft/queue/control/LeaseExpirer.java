@@ -119,12 +119,11 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener {
                   Record.newBuilder()
                       .setExpireLease(ExpireLease.newBuilder().setLease(lease))
                       .build())
-              .whenComplete(
-                  (result, failure) -> {
-                    if (failure != null) {
-                      LOG.debug("expiry of a lease was not applied error={}", failure.toString());
-                    }
-                  });
+              .whenComplete((result, failure) -> {
+                if (failure != null) {
+                  LOG.debug("expiry of a lease was not applied error={}", failure.toString());
+                }
+              });
     }
   }
 

@@ -67,13 +67,12 @@ public record NodeDrains(Map<String, NodeDrain> all) {
     Map<String, NodeDrain> active = new HashMap<>();
     members.names(Member.State.JOINING).forEach(name -> active.put(name, JOINING));
     members.names(Member.State.REMOVING).forEach(name -> active.put(name, REMOVING));
-    all.forEach(
-        (name, drain) -> {
-          NodeRecord node = nodes.get(name);
-          if (node != null && drain.appliesTo(node)) {
-            active.putIfAbsent(name, drain);
-          }
-        });
+    all.forEach((name, drain) -> {
+      NodeRecord node = nodes.get(name);
+      if (node != null && drain.appliesTo(node)) {
+        active.putIfAbsent(name, drain);
+      }
+    });
     return Map.copyOf(active);
   }
 }

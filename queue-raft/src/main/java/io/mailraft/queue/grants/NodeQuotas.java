@@ -141,13 +141,12 @@ final class NodeQuotas {
       return;
     }
     Reserved reserved = new Reserved();
-    waiter.needs.forEach(
-        (counter, units) -> {
-          QuotaShare share = share(counter, now);
-          share.use(units, now);
-          reserved.uses.add(new Reserved.Use(share, share.windowMillis(), units));
-          activate(share);
-        });
+    waiter.needs.forEach((counter, units) -> {
+      QuotaShare share = share(counter, now);
+      share.use(units, now);
+      reserved.uses.add(new Reserved.Use(share, share.windowMillis(), units));
+      activate(share);
+    });
     removeWaiter(waiter);
     waiter.done.complete(reserved);
   }
@@ -257,11 +256,10 @@ final class NodeQuotas {
   synchronized void giveBack() {
     shares.values().stream()
         .filter(share -> share.free(nanoClock.getAsLong()) > 0)
-        .forEach(
-            share -> {
-              share.markRecalled();
-              active.add(share);
-            });
+        .forEach(share -> {
+          share.markRecalled();
+          active.add(share);
+        });
     changed.run();
   }
 

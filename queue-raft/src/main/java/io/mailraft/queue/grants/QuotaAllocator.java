@@ -95,11 +95,10 @@ final class QuotaAllocator {
       this.before = same ? row.parts() : Map.of();
       this.lost = same ? row.lost() : 0;
       this.leaderState = leaderState;
-      before.forEach(
-          (node, part) -> {
-            units.put(node, part.units());
-            epochs.put(node, part.epoch());
-          });
+      before.forEach((node, part) -> {
+        units.put(node, part.units());
+        epochs.put(node, part.epoch());
+      });
     }
 
     private boolean isOutdated(Request request) {
@@ -139,12 +138,11 @@ final class QuotaAllocator {
     /** Returns whether another live node may have unused units. */
     private boolean others(int requester, Map<Integer, Long> live) {
       return units.entrySet().stream()
-          .anyMatch(
-              entry ->
-                  entry.getKey() != requester
-                      && entry.getValue() > 0
-                      && Objects.equals(epochs.get(entry.getKey()), live.get(entry.getKey()))
-                      && !entry.getValue().equals(leaderState.exhausted.get(entry.getKey())));
+          .anyMatch(entry ->
+              entry.getKey() != requester
+                  && entry.getValue() > 0
+                  && Objects.equals(epochs.get(entry.getKey()), live.get(entry.getKey()))
+                  && !entry.getValue().equals(leaderState.exhausted.get(entry.getKey())));
     }
   }
 
@@ -217,11 +215,10 @@ final class QuotaAllocator {
     Set<String> recalled = new LinkedHashSet<>();
     for (PendingRequest pending : open) {
       answer(pending, nowNanos, live, recalled)
-          .ifPresent(
-              grant -> {
-                boolean raises = grant.getPart() > pending.had();
-                (raises ? raised : lowered).add(grant);
-              });
+          .ifPresent(grant -> {
+            boolean raises = grant.getPart() > pending.had();
+            (raises ? raised : lowered).add(grant);
+          });
     }
     GrantQuota.Builder decision =
         GrantQuota.newBuilder()

@@ -96,11 +96,10 @@ public record QuotaCounter(Scope scope, String key, Quota.Unit unit, Period peri
     if (!key.isEmpty()) {
       quotas.ofAccount(key).ifPresent(quota -> add(counters, Scope.ACCOUNT, key, quota));
     }
-    senderDomains.forEach(
-        domain ->
-            quotas
-                .ofDomain(domain)
-                .ifPresent(quota -> add(counters, Scope.DOMAIN, key(domain, quota), quota)));
+    senderDomains.forEach(domain ->
+        quotas
+            .ofDomain(domain)
+            .ifPresent(quota -> add(counters, Scope.DOMAIN, key(domain, quota), quota)));
     return counters;
   }
 

@@ -61,11 +61,10 @@ public final class QuotaGranter implements DecisionBatcher.Decider<RequestQuota>
   public void add(RequestQuota request, long nowNanos) {
     request
         .getRequestsList()
-        .forEach(
-            demand ->
-                allocator.add(
-                    new QuotaAllocator.Request(
-                        request.getNode(), request.getEpoch(), demand, nowNanos)));
+        .forEach(demand ->
+            allocator.add(
+                new QuotaAllocator.Request(
+                    request.getNode(), request.getEpoch(), demand, nowNanos)));
   }
 
   @Override

@@ -143,12 +143,11 @@ public final class QuotaTable {
       Row before = rows.getOrDefault(grant.getCounter(), new Row(0, 0, Map.of()));
       before
           .with(grant)
-          .ifPresent(
-              after -> {
-                put(grant.getCounter(), after);
-                batch.put(QUOTAS, key(grant.getCounter()), stored(after));
-                valid.add(grant);
-              });
+          .ifPresent(after -> {
+            put(grant.getCounter(), after);
+            batch.put(QUOTAS, key(grant.getCounter()), stored(after));
+            valid.add(grant);
+          });
     }
     for (String counter : decision.getForgottenList()) {
       Row row = rows.get(counter);
@@ -194,14 +193,13 @@ public final class QuotaTable {
     StoredQuota.Builder stored =
         StoredQuota.newBuilder().setWindowMillis(row.windowMillis()).setLost(row.lost());
     row.parts()
-        .forEach(
-            (node, part) ->
-                stored.addParts(
-                    StoredPart.newBuilder()
-                        .setNode(node)
-                        .setEpoch(part.epoch())
-                        .setRequestNumber(part.requestNumber())
-                        .setUnits(part.units())));
+        .forEach((node, part) ->
+            stored.addParts(
+                StoredPart.newBuilder()
+                    .setNode(node)
+                    .setEpoch(part.epoch())
+                    .setRequestNumber(part.requestNumber())
+                    .setUnits(part.units())));
     return stored.build().toByteArray();
   }
 

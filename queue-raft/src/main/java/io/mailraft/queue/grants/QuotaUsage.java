@@ -60,10 +60,8 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
             QuotaCounter.ofHighPriority(quotas, id),
             QuotaCounter.ofReturned(quotas, id))
         .flatMap(Set::stream)
-        .filter(
-            counter ->
-                counter.scope() != QuotaCounter.Scope.RETURNED
-                    || table.row(counter.name()).isPresent())
+        .filter(counter ->
+            counter.scope() != QuotaCounter.Scope.RETURNED || table.row(counter.name()).isPresent())
         .flatMap(counter -> usage(table, quotas, counter, millis).stream())
         .toList();
   }

@@ -142,10 +142,9 @@ final class SlotAllocator {
       spacings
           .apply(request.demand().getCounter())
           .flatMap(spacing -> grant(request, spacing, now))
-          .ifPresent(
-              grant ->
-                  decision.addGrants(
-                      grant.setWaitedNanos(Math.max(0, nanos - request.arrivedNanos()))));
+          .ifPresent(grant ->
+              decision.addGrants(
+                  grant.setWaitedNanos(Math.max(0, nanos - request.arrivedNanos()))));
     }
     forget(decision, now);
     return decision.build();

@@ -54,11 +54,10 @@ public final class SlotGranter implements DecisionBatcher.Decider<RequestSlots> 
   public void add(RequestSlots request, long nowNanos) {
     request.getRequestsList().stream()
         .limit(WAITING_MAX - waiting.size())
-        .forEach(
-            demand ->
-                waiting.add(
-                    new SlotAllocator.Request(
-                        request.getNode(), request.getEpoch(), demand, nowNanos)));
+        .forEach(demand ->
+            waiting.add(
+                new SlotAllocator.Request(
+                    request.getNode(), request.getEpoch(), demand, nowNanos)));
   }
 
   @Override

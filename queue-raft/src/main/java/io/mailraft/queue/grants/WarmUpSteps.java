@@ -44,10 +44,9 @@ public record WarmUpSteps(Map<WarmUpKey, StoredWarmUp> stored) {
         warmUp
             .start()
             .map(LocalDate::toEpochDay)
-            .or(
-                () ->
-                    find(new WarmUpKey(key.source(), WarmUp.OTHER), warmUp)
-                        .map(StoredWarmUp::getFirstDay))
+            .or(() ->
+                find(new WarmUpKey(key.source(), WarmUp.OTHER), warmUp)
+                    .map(StoredWarmUp::getFirstDay))
             .orElse(day);
     return StoredWarmUp.newBuilder()
         .setAutomatic(warmUp.automatic())

@@ -81,19 +81,17 @@ public final class HealthReports {
         var _ =
             request
                 .apply(node)
-                .whenComplete(
-                    (report, failure) -> {
-                      if (failure == null) {
-                        put(node, new TimedReport(report, requestedNanos));
-                      } else {
-                        reports.remove(node);
-                      }
-                      asked.remove(node);
-                      if (failure == null) {
-                        listeners.forEach(
-                            listener -> listener.onReport(node, report, requestedNanos));
-                      }
-                    });
+                .whenComplete((report, failure) -> {
+                  if (failure == null) {
+                    put(node, new TimedReport(report, requestedNanos));
+                  } else {
+                    reports.remove(node);
+                  }
+                  asked.remove(node);
+                  if (failure == null) {
+                    listeners.forEach(listener -> listener.onReport(node, report, requestedNanos));
+                  }
+                });
       }
     }
   }
@@ -133,12 +131,11 @@ public final class HealthReports {
   public Map<String, FailedRecord> failedRecords(String group) {
     Map<String, FailedRecord> failed = new TreeMap<>();
     all()
-        .forEach(
-            (node, report) -> {
-              if (report.containsFailedRecords(group)) {
-                failed.put(node, report.getFailedRecordsOrThrow(group));
-              }
-            });
+        .forEach((node, report) -> {
+          if (report.containsFailedRecords(group)) {
+            failed.put(node, report.getFailedRecordsOrThrow(group));
+          }
+        });
     return failed;
   }
 

@@ -83,11 +83,8 @@ public final class NodeFaults {
         detector
             .getValue()
             .get()
-            .map(
-                detail ->
-                    earlier.orElseGet(() -> begin(cause, detail)).toBuilder()
-                        .setDetail(detail)
-                        .build())
+            .map(detail ->
+                earlier.orElseGet(() -> begin(cause, detail)).toBuilder().setDetail(detail).build())
             .ifPresent(fault -> found.put(cause, fault));
       } catch (RuntimeException e) {
         earlier.ifPresent(fault -> found.put(cause, fault));
@@ -97,11 +94,8 @@ public final class NodeFaults {
     present = found;
     before.keySet().stream()
         .filter(cause -> !found.containsKey(cause))
-        .forEach(
-            cause ->
-                LOG.atInfo()
-                    .addKeyValue("cause", cause.label())
-                    .log("fault of this node has ended"));
+        .forEach(cause ->
+            LOG.atInfo().addKeyValue("cause", cause.label()).log("fault of this node has ended"));
     if (failure.isPresent()) {
       throw failure.get();
     }

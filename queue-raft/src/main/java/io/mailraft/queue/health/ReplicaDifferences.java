@@ -34,13 +34,12 @@ public final class ReplicaDifferences {
   private void compare(String group, StateDigest own, Map<String, HealthReport> reports) {
     Set<String> equal = new TreeSet<>();
     Set<String> different = new TreeSet<>();
-    reports.forEach(
-        (node, report) -> {
-          StateDigest other = report.getDigestsMap().get(group);
-          if (other != null && other.getIndex() == own.getIndex()) {
-            (other.equals(own) ? equal : different).add(node);
-          }
-        });
+    reports.forEach((node, report) -> {
+      StateDigest other = report.getDigestsMap().get(group);
+      if (other != null && other.getIndex() == own.getIndex()) {
+        (other.equals(own) ? equal : different).add(node);
+      }
+    });
     if (different.size() >= equal.size()) {
       differences.put(
           group,

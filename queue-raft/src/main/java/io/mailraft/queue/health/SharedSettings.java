@@ -51,12 +51,11 @@ public final class SharedSettings {
           .of(node)
           .map(HealthReport::getSettingsMap)
           .orElse(Map.of())
-          .forEach(
-              (key, value) ->
-                  nodesByKeyAndValue
-                      .computeIfAbsent(key, _ -> new TreeMap<>())
-                      .computeIfAbsent(value, _ -> new ArrayList<>())
-                      .add(node));
+          .forEach((key, value) ->
+              nodesByKeyAndValue
+                  .computeIfAbsent(key, _ -> new TreeMap<>())
+                  .computeIfAbsent(value, _ -> new ArrayList<>())
+                  .add(node));
     }
     return nodesByKeyAndValue.entrySet().stream()
         .filter(key -> key.getValue().size() > 1)

@@ -34,11 +34,10 @@ final class ActionDisplacement {
     return byDomain.entrySet().stream()
         .max(Map.Entry.comparingByValue())
         .filter(largest -> largest.getValue() > byDomain.getOrDefault(domain(site), 0))
-        .flatMap(
-            largest ->
-                actions.entrySet().stream()
-                    .filter(action -> domain(action.getValue().getSite()).equals(largest.getKey()))
-                    .min(Map.Entry.comparingByValue(LEAST_NEEDED)))
+        .flatMap(largest ->
+            actions.entrySet().stream()
+                .filter(action -> domain(action.getValue().getSite()).equals(largest.getKey()))
+                .min(Map.Entry.comparingByValue(LEAST_NEEDED)))
         .map(Map.Entry::getKey);
   }
 

@@ -239,19 +239,18 @@ public final class AutomaticActions implements AutoCloseable {
   public void onReport(RefusalReport report) {
     if (entries.leading() && waitingBytes.get() < WAITING_BYTES_MAX) {
       waitingBytes.addAndGet(report.getSerializedSize());
-      run(
-          () -> {
-            waitingBytes.addAndGet(-report.getSerializedSize());
-            for (RefusalCount count : report.getCountsList()) {
-              if (count.getTestPassed()) {
-                endPause(count);
-              } else if (count.getRule().getOutage().isEmpty()) {
-                countRefusals(report.getNode(), count);
-              } else {
-                countAttempts(count);
-              }
-            }
-          });
+      run(() -> {
+        waitingBytes.addAndGet(-report.getSerializedSize());
+        for (RefusalCount count : report.getCountsList()) {
+          if (count.getTestPassed()) {
+            endPause(count);
+          } else if (count.getRule().getOutage().isEmpty()) {
+            countRefusals(report.getNode(), count);
+          } else {
+            countAttempts(count);
+          }
+        }
+      });
     }
   }
 
@@ -362,14 +361,13 @@ public final class AutomaticActions implements AutoCloseable {
 
   private void run(Task task) {
     try {
-      thread.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (QueueException | RuntimeException e) {
-              LOG.warn("automatic actions not changed error=\"{}\"", e.getMessage());
-            }
-          });
+      thread.execute(() -> {
+        try {
+          task.run();
+        } catch (QueueException | RuntimeException e) {
+          LOG.warn("automatic actions not changed error=\"{}\"", e.getMessage());
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.trace("stopping", e);
     }
@@ -475,11 +473,10 @@ public final class AutomaticActions implements AutoCloseable {
         change(
             key,
             current ->
-                current.map(
-                    action ->
-                        action.getEndedBy().isEmpty()
-                            ? action.toBuilder().setEndedBy(author).build()
-                            : action));
+                current.map(action ->
+                    action.getEndedBy().isEmpty()
+                        ? action.toBuilder().setEndedBy(author).build()
+                        : action));
   }
 
   private Updated<StoredAction> change(String key, UnaryOperator<Optional<StoredAction>> change)
@@ -497,14 +494,13 @@ public final class AutomaticActions implements AutoCloseable {
       return;
     }
     if (tidying.compareAndSet(false, true)) {
-      run(
-          () -> {
-            try {
-              tidy();
-            } finally {
-              tidying.set(false);
-            }
-          });
+      run(() -> {
+        try {
+          tidy();
+        } finally {
+          tidying.set(false);
+        }
+      });
     }
   }
 

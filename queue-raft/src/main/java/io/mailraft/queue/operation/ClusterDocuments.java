@@ -133,15 +133,14 @@ public final class ClusterDocuments {
               .submit(
                   record(new Change(0, yaml, node, "from mailraft.yaml of " + node, Map.of())),
                   SEED_TIMEOUT)
-              .whenComplete(
-                  (result, failure) -> {
-                    if (failure != null) {
-                      LOG.error(
-                          "cannot create the cluster document from mailraft.yaml; create it with"
-                              + " 'mailraft config apply'",
-                          failure);
-                    }
-                  });
+              .whenComplete((result, failure) -> {
+                if (failure != null) {
+                  LOG.error(
+                      "cannot create the cluster document from mailraft.yaml; create it with"
+                          + " 'mailraft config apply'",
+                      failure);
+                }
+              });
     }
   }
 

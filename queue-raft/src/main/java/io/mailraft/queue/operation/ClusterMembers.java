@@ -83,37 +83,36 @@ public final class ClusterMembers {
           "%d shards are not possible: a running cluster can grow to at most %d, and has %d"
               .formatted(number, SHARDS_MAX, shards()));
     }
-    return store.changeList(
-        list -> {
-          int present = Math.max(replicas.shards().size(), list.shards());
-          if (number < present) {
-            throw MemberStore.refusal(
-                "the cluster has "
-                    + present
-                    + " shards, and their number cannot be reduced, because message ids contain"
-                    + " the shard");
-          }
-          if (number == present) {
-            return list;
-          }
-          Optional<Member> changing =
-              list.present().stream()
-                  .filter(member -> member.state() != Member.State.ACTIVE)
-                  .findFirst();
-          if (changing.isPresent()) {
-            throw MemberStore.refusal(
-                "node "
-                    + changing.get().name()
-                    + (changing.get().state() == Member.State.JOINING ? " joins" : " leaves")
-                    + " the cluster; add shards afterwards");
-          }
-          if (list.placement().isChanging()) {
-            throw MemberStore.refusal("a node copies or leaves a shard; add shards afterwards");
-          }
-          long now = clock.millis();
-          return list.withShards(
-              number, new MemberList.Addition(now, UploadFactory.fewestShards(list, present, now)));
-        });
+    return store.changeList(list -> {
+      int present = Math.max(replicas.shards().size(), list.shards());
+      if (number < present) {
+        throw MemberStore.refusal(
+            "the cluster has "
+                + present
+                + " shards, and their number cannot be reduced, because message ids contain"
+                + " the shard");
+      }
+      if (number == present) {
+        return list;
+      }
+      Optional<Member> changing =
+          list.present().stream()
+              .filter(member -> member.state() != Member.State.ACTIVE)
+              .findFirst();
+      if (changing.isPresent()) {
+        throw MemberStore.refusal(
+            "node "
+                + changing.get().name()
+                + (changing.get().state() == Member.State.JOINING ? " joins" : " leaves")
+                + " the cluster; add shards afterwards");
+      }
+      if (list.placement().isChanging()) {
+        throw MemberStore.refusal("a node copies or leaves a shard; add shards afterwards");
+      }
+      long now = clock.millis();
+      return list.withShards(
+          number, new MemberList.Addition(now, UploadFactory.fewestShards(list, present, now)));
+    });
   }
 
   /** Returns the nodes that have a complete replica of a group, sorted. */
@@ -181,49 +180,40 @@ public final class ClusterMembers {
       String name, HostPort address, String rack, Optional<String> replaced, Set<String> keys)
       throws QueueException {
     var _ =
-        store.change(
-            list -> {
-              Optional<Member> before = list.member(name).filter(Member::isPresent);
-              if (before.filter(member -> member.state() != Member.State.JOINING).isPresent()) {
-                throw MemberStore.refusal(
-                    "node "
-                        + name
-                        + " is a member already; choose another node.id, or run \"mailraft node"
-                        + " rejoin\" if the node has lost its data");
-              }
-              if (before.filter(member -> !member.address().equals(address)).isPresent()) {
-                throw new QueueException(
-                    Reason.BUSY,
-                    "another machine joins as node "
-                        + name
-                        + " with the address "
-                        + before.get().address()
-                        + "; choose another name, or run \"mailraft node remove "
-                        + name
-                        + "\" first");
-              }
-              checkFree(list, name, address);
-              if (replaced.isPresent()) {
-                checkReplaced(list, name, replaced.get());
-              }
-              long generation =
-                  before
-                      .map(Member::generation)
-                      .orElseGet(
-                          () ->
-                              Math.max(
-                                  clock.millis(),
-                                  1 + list.member(name).map(Member::generation).orElse(0L)));
-              return new Member(
-                  name,
-                  address,
-                  0,
-                  rack,
-                  Member.State.JOINING,
-                  generation,
-                  replaced.orElse(""),
-                  keys);
-            });
+        store.change(list -> {
+          Optional<Member> before = list.member(name).filter(Member::isPresent);
+          if (before.filter(member -> member.state() != Member.State.JOINING).isPresent()) {
+            throw MemberStore.refusal(
+                "node "
+                    + name
+                    + " is a member already; choose another node.id, or run \"mailraft node"
+                    + " rejoin\" if the node has lost its data");
+          }
+          if (before.filter(member -> !member.address().equals(address)).isPresent()) {
+            throw new QueueException(
+                Reason.BUSY,
+                "another machine joins as node "
+                    + name
+                    + " with the address "
+                    + before.get().address()
+                    + "; choose another name, or run \"mailraft node remove "
+                    + name
+                    + "\" first");
+          }
+          checkFree(list, name, address);
+          if (replaced.isPresent()) {
+            checkReplaced(list, name, replaced.get());
+          }
+          long generation =
+              before
+                  .map(Member::generation)
+                  .orElseGet(() ->
+                      Math.max(
+                          clock.millis(),
+                          1 + list.member(name).map(Member::generation).orElse(0L)));
+          return new Member(
+              name, address, 0, rack, Member.State.JOINING, generation, replaced.orElse(""), keys);
+        });
   }
 
   private static void checkReplaced(MemberList list, String name, String replaced)
@@ -248,11 +238,10 @@ public final class ClusterMembers {
    */
   public void changeAddress(String name, HostPort address) throws QueueException {
     var _ =
-        store.change(
-            list -> {
-              checkAddress(list, name, address);
-              return MemberStore.present(list, name).with(address);
-            });
+        store.change(list -> {
+          checkAddress(list, name, address);
+          return MemberStore.present(list, name).with(address);
+        });
   }
 
   /**

@@ -84,12 +84,9 @@ public final class DocumentConfirmation {
   public Optional<Pending> pending() {
     return entry()
         .filter(entry -> entry.concerns(documents.present()))
-        .map(
-            entry ->
-                new Pending(
-                    entry.stored().getVersion(),
-                    entry.stored().getPrevious(),
-                    entry.untilMillis()));
+        .map(entry ->
+            new Pending(
+                entry.stored().getVersion(), entry.stored().getPrevious(), entry.untilMillis()));
   }
 
   /**

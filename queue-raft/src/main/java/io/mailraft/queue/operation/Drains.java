@@ -110,14 +110,13 @@ public final class Drains {
     ClusterState state = stateMachine.current();
     return state
         .node(node)
-        .orElseThrow(
-            () ->
-                new QueueException(
-                    Reason.UNKNOWN,
-                    "unknown node "
-                        + node
-                        + "; the nodes are "
-                        + String.join(", ", new TreeSet<>(state.nodes().keySet()))));
+        .orElseThrow(() ->
+            new QueueException(
+                Reason.UNKNOWN,
+                "unknown node "
+                    + node
+                    + "; the nodes are "
+                    + String.join(", ", new TreeSet<>(state.nodes().keySet()))));
   }
 
   /** Returns why mail would wait if a node did not deliver; empty if it would not. */
@@ -144,11 +143,10 @@ public final class Drains {
     }
     return lostZones(
             now, after, (other, zone) -> health.unreachedZones(other, Set.of(zone)).isEmpty())
-        .map(
-            zones ->
-                "the other nodes that deliver for "
-                    + zones
-                    + " are sick, so this mail would wait; see \"mailraft status\", or use --force");
+        .map(zones ->
+            "the other nodes that deliver for "
+                + zones
+                + " are sick, so this mail would wait; see \"mailraft status\", or use --force");
   }
 
   /**

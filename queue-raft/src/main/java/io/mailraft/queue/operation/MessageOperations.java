@@ -255,13 +255,12 @@ public final class MessageOperations {
     }
     List<Changed> results =
         rows(group, id, from, seq).stream()
-            .map(
-                row ->
-                    new Changed(
-                        listed(row),
-                        done.contains(row.id().seq())
-                            ? Result.DONE
-                            : rescheduled(row, sendAt.toEpochMilli())))
+            .map(row ->
+                new Changed(
+                    listed(row),
+                    done.contains(row.id().seq())
+                        ? Result.DONE
+                        : rescheduled(row, sendAt.toEpochMilli())))
             .toList();
     results.forEach(changed -> log("reschedule", changed, reason));
     return results;
@@ -355,11 +354,10 @@ public final class MessageOperations {
   private static List<Changed> results(
       OperationRequest request, Set<DeliveryId> recorded, Page after) {
     return after.rows().stream()
-        .map(
-            row ->
-                new Changed(
-                    listed(row),
-                    result(request, recorded.contains(row.id()), row, after.pendingFor(row))))
+        .map(row ->
+            new Changed(
+                listed(row),
+                result(request, recorded.contains(row.id()), row, after.pendingFor(row))))
         .toList();
   }
 

@@ -35,9 +35,8 @@ final class OutageTimers {
     return assignment.assignments().zones().keySet().stream()
         .filter(zone -> !isServed.test(zone) && !assignment.targets().zones().contains(zone))
         .filter(zone -> !stopped.contains(zone))
-        .flatMap(
-            zone ->
-                assignment.settings().unservedRule(zone).stream().map(rule -> outage(zone, rule)))
+        .flatMap(zone ->
+            assignment.settings().unservedRule(zone).stream().map(rule -> outage(zone, rule)))
         .collect(Collectors.toSet());
   }
 

@@ -87,12 +87,11 @@ public final class Suspensions {
         .current()
         .targets()
         .all()
-        .forEach(
-            (target, suspension) -> {
-              if (suspension.isActive() && suspension.site().isEmpty()) {
-                active.put(target, suspension);
-              }
-            });
+        .forEach((target, suspension) -> {
+          if (suspension.isActive() && suspension.site().isEmpty()) {
+            active.put(target, suspension);
+          }
+        });
     return active;
   }
 
@@ -127,12 +126,11 @@ public final class Suspensions {
     return stateMachine.current().targets().all().entrySet().stream()
         .filter(entry -> entry.getKey().kind() != Kind.ZONE)
         .filter(entry -> entry.getValue().isActive() && entry.getValue().site().isEmpty())
-        .mapToInt(
-            entry ->
-                LISTED_CHARS_EACH
-                    + entry.getKey().name().length()
-                    + entry.getValue().author().length()
-                    + entry.getValue().reason().length())
+        .mapToInt(entry ->
+            LISTED_CHARS_EACH
+                + entry.getKey().name().length()
+                + entry.getValue().author().length()
+                + entry.getValue().reason().length())
         .sum();
   }
 
@@ -161,10 +159,8 @@ public final class Suspensions {
               // A domain that was suspended with its site gets the suspension of the operator.
               boolean kept =
                   current
-                      .filter(
-                          old ->
-                              old.isActive()
-                                  && (old.site().isEmpty() || !suspension.site().isEmpty()))
+                      .filter(old ->
+                          old.isActive() && (old.site().isEmpty() || !suspension.site().isEmpty()))
                       .isPresent();
               return kept ? current.map(old -> longer(old, suspension)) : Optional.of(suspension);
             })
@@ -303,11 +299,10 @@ public final class Suspensions {
     return entries
         .get(SuspendedTargets.NAMESPACE, target.key())
         .filter(row -> row.value().equals(seen))
-        .map(
-            row ->
-                ended(target, seen, nowMillis)
-                    .filter(_ -> step == Step.END)
-                    .map(row::replacement)
-                    .orElseGet(row::deletion));
+        .map(row ->
+            ended(target, seen, nowMillis)
+                .filter(_ -> step == Step.END)
+                .map(row::replacement)
+                .orElseGet(row::deletion));
   }
 }

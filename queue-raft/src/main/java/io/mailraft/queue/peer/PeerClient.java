@@ -99,24 +99,22 @@ public final class PeerClient implements PeerService, AutoCloseable {
   @Override
   public CompletableFuture<ApplyResult> propose(int group, Record record) {
     return call(CallFrame.newBuilder().setGroup(group).setPropose(record))
-        .thenCompose(
-            frame ->
-                switch (frame.getBodyCase()) {
-                  case ACCEPTED ->
-                      CompletableFuture.completedFuture(
-                          new ApplyResult.Accepted(
-                              frame.getIndex(), frame.getAccepted().getValue()));
-                  case REFUSED ->
-                      frame.getIndex() > 0
-                          ? CompletableFuture.completedFuture(
-                              new ApplyResult.Refused(
-                                  frame.getIndex(),
-                                  frame.getRefused().getReason(),
-                                  frame.getRefused().getDetail()))
-                          : CompletableFuture.failedFuture(toError(group, frame));
-                  case CLAIMS, CHECKSUM, EXPLAINED, ANSWERED, ROWS, STATUS, BODY_NOT_SET ->
-                      CompletableFuture.failedFuture(unexpected(frame));
-                });
+        .thenCompose(frame ->
+            switch (frame.getBodyCase()) {
+              case ACCEPTED ->
+                  CompletableFuture.completedFuture(
+                      new ApplyResult.Accepted(frame.getIndex(), frame.getAccepted().getValue()));
+              case REFUSED ->
+                  frame.getIndex() > 0
+                      ? CompletableFuture.completedFuture(
+                          new ApplyResult.Refused(
+                              frame.getIndex(),
+                              frame.getRefused().getReason(),
+                              frame.getRefused().getDetail()))
+                      : CompletableFuture.failedFuture(toError(group, frame));
+              case CLAIMS, CHECKSUM, EXPLAINED, ANSWERED, ROWS, STATUS, BODY_NOT_SET ->
+                  CompletableFuture.failedFuture(unexpected(frame));
+            });
   }
 
   @Override
@@ -130,12 +128,11 @@ public final class PeerClient implements PeerService, AutoCloseable {
     }
     return stream
         .call(CallFrame.newBuilder().setGroup(group).setAttach(request), Optional.of(listener))
-        .thenCompose(
-            frame ->
-                frame.getBodyCase() == AnswerFrame.BodyCase.ACCEPTED
-                    ? CompletableFuture.completedFuture(
-                        stream.subscription(group, request, frame.getCall()))
-                    : CompletableFuture.failedFuture(toError(group, frame)));
+        .thenCompose(frame ->
+            frame.getBodyCase() == AnswerFrame.BodyCase.ACCEPTED
+                ? CompletableFuture.completedFuture(
+                    stream.subscription(group, request, frame.getCall()))
+                : CompletableFuture.failedFuture(toError(group, frame)));
   }
 
   @Override
@@ -143,51 +140,46 @@ public final class PeerClient implements PeerService, AutoCloseable {
     return call(CallFrame.newBuilder()
             .setGroup(group)
             .setChecksum(ChecksumRequest.newBuilder().setToken(token)))
-        .thenCompose(
-            frame ->
-                frame.getBodyCase() == AnswerFrame.BodyCase.CHECKSUM
-                    ? CompletableFuture.completedFuture(frame)
-                    : CompletableFuture.failedFuture(toError(group, frame)));
+        .thenCompose(frame ->
+            frame.getBodyCase() == AnswerFrame.BodyCase.CHECKSUM
+                ? CompletableFuture.completedFuture(frame)
+                : CompletableFuture.failedFuture(toError(group, frame)));
   }
 
   @Override
   public CompletableFuture<Explained> explain(Explain request) {
     return call(CallFrame.newBuilder().setExplain(request))
-        .thenCompose(
-            frame ->
-                frame.getBodyCase() == AnswerFrame.BodyCase.EXPLAINED
-                    ? CompletableFuture.completedFuture(frame.getExplained())
-                    : CompletableFuture.failedFuture(toError(0, frame)));
+        .thenCompose(frame ->
+            frame.getBodyCase() == AnswerFrame.BodyCase.EXPLAINED
+                ? CompletableFuture.completedFuture(frame.getExplained())
+                : CompletableFuture.failedFuture(toError(0, frame)));
   }
 
   @Override
   public CompletableFuture<NodeAnswer> ask(NodeQuestion request) {
     return call(CallFrame.newBuilder().setAsk(request))
-        .thenCompose(
-            frame ->
-                frame.getBodyCase() == AnswerFrame.BodyCase.ANSWERED
-                    ? CompletableFuture.completedFuture(frame.getAnswered())
-                    : CompletableFuture.failedFuture(toError(0, frame)));
+        .thenCompose(frame ->
+            frame.getBodyCase() == AnswerFrame.BodyCase.ANSWERED
+                ? CompletableFuture.completedFuture(frame.getAnswered())
+                : CompletableFuture.failedFuture(toError(0, frame)));
   }
 
   @Override
   public CompletableFuture<Rows> read(int group, ReadRows request) {
     return call(Purpose.READS, CallFrame.newBuilder().setGroup(group).setRead(request))
-        .thenCompose(
-            frame ->
-                frame.getBodyCase() == AnswerFrame.BodyCase.ROWS
-                    ? CompletableFuture.completedFuture(frame.getRows())
-                    : CompletableFuture.failedFuture(toError(group, frame)));
+        .thenCompose(frame ->
+            frame.getBodyCase() == AnswerFrame.BodyCase.ROWS
+                ? CompletableFuture.completedFuture(frame.getRows())
+                : CompletableFuture.failedFuture(toError(group, frame)));
   }
 
   @Override
   public CompletableFuture<ReplicaStatus> status(int group, ReplicaStatusRequest request) {
     return call(Purpose.CALLS, CallFrame.newBuilder().setGroup(group).setStatus(request))
-        .thenCompose(
-            frame ->
-                frame.getBodyCase() == AnswerFrame.BodyCase.STATUS
-                    ? CompletableFuture.completedFuture(frame.getStatus())
-                    : CompletableFuture.failedFuture(toError(group, frame)));
+        .thenCompose(frame ->
+            frame.getBodyCase() == AnswerFrame.BodyCase.STATUS
+                ? CompletableFuture.completedFuture(frame.getStatus())
+                : CompletableFuture.failedFuture(toError(group, frame)));
   }
 
   @Override
@@ -468,14 +460,13 @@ public final class PeerClient implements PeerService, AutoCloseable {
         stream = out;
       }
       forget(this);
-      stream.ifPresent(
-          open -> {
-            try {
-              open.onCompleted();
-            } catch (IllegalStateException e) {
-              LOG.trace("the stream to node {} was already closed", peer, e);
-            }
-          });
+      stream.ifPresent(open -> {
+        try {
+          open.onCompleted();
+        } catch (IllegalStateException e) {
+          LOG.trace("the stream to node {} was already closed", peer, e);
+        }
+      });
       openCalls.values().forEach(reply -> reply.completeExceptionally(reason));
       openListeners.values().forEach(ClaimListener::lost);
     }

@@ -112,11 +112,9 @@ public final class PeerServer {
             var _ =
                 current
                     .subscription()
-                    .thenAccept(
-                        open ->
-                            open.credit(
-                                frame.getCredit().getWantedMap(),
-                                frame.getCredit().getLimitsList()));
+                    .thenAccept(open ->
+                        open.credit(
+                            frame.getCredit().getWantedMap(), frame.getCredit().getLimitsList()));
           }
         }
         case EXPLAIN ->
@@ -225,15 +223,14 @@ public final class PeerServer {
 
     private void reply(CallFrame frame, CompletableFuture<AnswerFrame.Builder> reply) {
       var _ =
-          reply.handle(
-              (value, error) -> {
-                AnswerFrame.Builder out =
-                    error == null
-                        ? value
-                        : AnswerFrame.newBuilder().setRefused(ErrorMapping.toFrame(error));
-                emit(out.setCall(frame.getCall()).setGroup(frame.getGroup()).build());
-                return null;
-              });
+          reply.handle((value, error) -> {
+            AnswerFrame.Builder out =
+                error == null
+                    ? value
+                    : AnswerFrame.newBuilder().setRefused(ErrorMapping.toFrame(error));
+            emit(out.setCall(frame.getCall()).setGroup(frame.getGroup()).build());
+            return null;
+          });
     }
 
     private synchronized void emit(AnswerFrame frame) {

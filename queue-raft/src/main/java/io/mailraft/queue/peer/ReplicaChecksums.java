@@ -87,28 +87,27 @@ public final class ReplicaChecksums implements AutoCloseable {
    */
   public void take(long token, Store.Frozen state) {
     CompletableFuture<AnswerFrame> checksum = of(token);
-    worker.execute(
-        () -> {
-          long startNanos = nanoClock.getAsLong();
-          isComputing = true;
-          try (state) {
-            AnswerFrame computed = compute(state);
-            last =
-                Optional.of(
-                    StateDigest.newBuilder()
-                        .setIndex(computed.getIndex())
-                        .setDigest(computed.getChecksum().getDigest())
-                        .build());
-            checksum.complete(computed);
-          } catch (RuntimeException e) {
-            LOG.error("cannot read the state for its checksum", e);
-            checksum.completeExceptionally(e);
-          } finally {
-            long now = nanoClock.getAsLong();
-            dueNanos = now + Math.max(PAUSE_MIN.toNanos(), PAUSE_FACTOR * (now - startNanos));
-            isComputing = false;
-          }
-        });
+    worker.execute(() -> {
+      long startNanos = nanoClock.getAsLong();
+      isComputing = true;
+      try (state) {
+        AnswerFrame computed = compute(state);
+        last =
+            Optional.of(
+                StateDigest.newBuilder()
+                    .setIndex(computed.getIndex())
+                    .setDigest(computed.getChecksum().getDigest())
+                    .build());
+        checksum.complete(computed);
+      } catch (RuntimeException e) {
+        LOG.error("cannot read the state for its checksum", e);
+        checksum.completeExceptionally(e);
+      } finally {
+        long now = nanoClock.getAsLong();
+        dueNanos = now + Math.max(PAUSE_MIN.toNanos(), PAUSE_FACTOR * (now - startNanos));
+        isComputing = false;
+      }
+    });
   }
 
   /** Returns the last checksum; empty if there was none since the start. */

@@ -149,12 +149,11 @@ public final class MessageHistory {
     Map<Integer, String> recipients = new HashMap<>();
     List<MessageEvent> events =
         found.stream()
-            .map(
-                event ->
-                    event(
-                        message,
-                        event,
-                        seq -> recipients.computeIfAbsent(seq, to -> shard.recipient(id, to))))
+            .map(event ->
+                event(
+                    message,
+                    event,
+                    seq -> recipients.computeIfAbsent(seq, to -> shard.recipient(id, to))))
             .toList();
     return new EventPage(
         events,
@@ -427,10 +426,8 @@ public final class MessageHistory {
   public boolean isAvailable(EventCursor after, EventCursor end) {
     return replicas.availability().out().stream()
         .filter(shard -> end.of(shard).compareTo(after.of(shard)) > 0)
-        .allMatch(
-            shard ->
-                group(shard).isReadable()
-                    && group(shard).applied().index() >= end.of(shard).index());
+        .allMatch(shard ->
+            group(shard).isReadable() && group(shard).applied().index() >= end.of(shard).index());
   }
 
   private void awaitApplied(int shard, long index) throws QueueException, InterruptedException {

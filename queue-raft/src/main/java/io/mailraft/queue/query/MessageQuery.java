@@ -160,16 +160,14 @@ public record MessageQuery(
     return sender
             .filter(wanted -> !TimelineReader.same(wanted, message.envelope().getSender()))
             .isEmpty()
-        && tag.filter(
-                wanted ->
-                    message.envelope().getTagsList().stream()
-                        .noneMatch(each -> TimelineReader.same(wanted, each)))
+        && tag.filter(wanted ->
+                message.envelope().getTagsList().stream()
+                    .noneMatch(each -> TimelineReader.same(wanted, each)))
             .isEmpty()
         && messageId
-            .filter(
-                wanted ->
-                    !TimelineReader.same(
-                        wanted, MessageIdField.bare(message.envelope().getMessageId())))
+            .filter(wanted ->
+                !TimelineReader.same(
+                    wanted, MessageIdField.bare(message.envelope().getMessageId())))
             .isEmpty()
         && account.map(wanted -> MessageOwner.is(message.envelope(), wanted)).orElse(true)
         && senderDomain

@@ -111,13 +111,12 @@ public final class QueueBrowser {
     }
     Shard shard = replicas.shards().get(id.shard());
     return awaitRecent(id, () -> find(shard, id))
-        .map(
-            message ->
-                new OpenMessage(
-                    id,
-                    message.getEnvelope(),
-                    message.getBodyBytes(),
-                    OwnerFilter.ownDeliveries(message)));
+        .map(message ->
+            new OpenMessage(
+                id,
+                message.getEnvelope(),
+                message.getBodyBytes(),
+                OwnerFilter.ownDeliveries(message)));
   }
 
   private Optional<StoredMessage> find(Shard shard, MessageId id) {
@@ -363,29 +362,27 @@ public final class QueueBrowser {
     int[] lanes = {0};
     Predicate<Lane> inZone = lane -> zone.isEmpty() || lane.zone().equals(zone);
     for (Shard shard : readableShards()) {
-      shard.forEachDomain(
-          (lane, counts) -> {
-            long deliveries = size.applyAsLong(counts);
-            if (deliveries > 0 && inZone.test(lane)) {
-              lanes[0]++;
-              if (largest.size() < compared || deliveries > largest.element().size()) {
-                largest.add(new Candidate(lane.domain(), deliveries));
-                if (largest.size() > compared) {
-                  largest.remove();
-                }
-              }
+      shard.forEachDomain((lane, counts) -> {
+        long deliveries = size.applyAsLong(counts);
+        if (deliveries > 0 && inZone.test(lane)) {
+          lanes[0]++;
+          if (largest.size() < compared || deliveries > largest.element().size()) {
+            largest.add(new Candidate(lane.domain(), deliveries));
+            if (largest.size() > compared) {
+              largest.remove();
             }
-          });
+          }
+        }
+      });
     }
     Map<String, DeliveryCounts> domains = new HashMap<>();
     largest.forEach(candidate -> domains.put(candidate.domain(), DeliveryCounts.ZERO));
     for (Shard shard : readableShards()) {
-      shard.forEachDomain(
-          (lane, counts) -> {
-            if (inZone.test(lane)) {
-              domains.computeIfPresent(lane.domain(), (_, sum) -> sum.plus(counts));
-            }
-          });
+      shard.forEachDomain((lane, counts) -> {
+        if (inZone.test(lane)) {
+          domains.computeIfPresent(lane.domain(), (_, sum) -> sum.plus(counts));
+        }
+      });
     }
     return new LargestDomains(domains, lanes[0] <= compared ? domains.size() : lanes[0]);
   }

@@ -68,12 +68,11 @@ public final class AppliedIndex {
     CompletableFuture<AppliedPosition> waiter = new CompletableFuture<>();
     waiters.computeIfAbsent(index, _ -> new ArrayList<>()).add(waiter);
     var _ =
-        waiter.whenComplete(
-            (_, error) -> {
-              if (error instanceof CancellationException || error instanceof TimeoutException) {
-                removeCompleted(index);
-              }
-            });
+        waiter.whenComplete((_, error) -> {
+          if (error instanceof CancellationException || error instanceof TimeoutException) {
+            removeCompleted(index);
+          }
+        });
     return waiter;
   }
 

@@ -136,16 +136,15 @@ public final class DecisionBatcher<Q> implements RaftGroupHandle.Listener {
     decisionInProgress = true;
     var _ =
         propose(decision.get())
-            .whenComplete(
-                (result, error) -> {
-                  if (error != null) {
-                    LOG.debug(
-                        "proposal failed kind={} error=\"{}\"",
-                        decision.get().getKindCase(),
-                        error.toString());
-                  }
-                  onProposed(leading);
-                });
+            .whenComplete((result, error) -> {
+              if (error != null) {
+                LOG.debug(
+                    "proposal failed kind={} error=\"{}\"",
+                    decision.get().getKindCase(),
+                    error.toString());
+              }
+              onProposed(leading);
+            });
   }
 
   /**

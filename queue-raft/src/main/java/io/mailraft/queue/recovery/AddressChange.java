@@ -44,47 +44,45 @@ public final class AddressChange {
       Map<String, HostPort> before = members.addresses();
       Map<String, HostPort> after = new TreeMap<>(before);
       after.putAll(changed);
-      changed.forEach(
-          (node, address) -> {
-            checkArgument(
-                before.containsKey(node),
-                "unknown node %s; the nodes are %s",
-                node,
-                String.join(", ", before.keySet()));
-            checkArgument(
-                Collections.frequency(after.values(), address) == 1,
-                "two nodes would have the address %s; name all nodes that move",
-                address);
-            checkArgument(
-                HostNames.literal(address.host()).filter(InetAddress::isAnyLocalAddress).isEmpty(),
-                "other nodes cannot connect to %s; to listen on all addresses, set cluster.listen",
-                address);
-            checkArgument(
-                address.isLoopback() || settings.cluster().tls().isPresent(),
-                "%s is beyond loopback, where connections between nodes need TLS; set cluster.tls, or run \"mailraft node token --address\" on a single running node",
-                address);
-          });
+      changed.forEach((node, address) -> {
+        checkArgument(
+            before.containsKey(node),
+            "unknown node %s; the nodes are %s",
+            node,
+            String.join(", ", before.keySet()));
+        checkArgument(
+            Collections.frequency(after.values(), address) == 1,
+            "two nodes would have the address %s; name all nodes that move",
+            address);
+        checkArgument(
+            HostNames.literal(address.host()).filter(InetAddress::isAnyLocalAddress).isEmpty(),
+            "other nodes cannot connect to %s; to listen on all addresses, set cluster.listen",
+            address);
+        checkArgument(
+            address.isLoopback() || settings.cluster().tls().isPresent(),
+            "%s is beyond loopback, where connections between nodes need TLS; set cluster.tls, or run \"mailraft node token --address\" on a single running node",
+            address);
+      });
       settings
           .cluster()
           .tls()
           .filter(files -> !files.issued() && changed.containsKey(self))
-          .ifPresent(
-              files -> {
-                X509Certificate certificate = PeerCertificates.open(files).certificate();
-                String host = requireNonNull(after.get(self)).host();
-                String oldHost = requireNonNull(before.get(self)).host();
-                checkArgument(
-                    PeerCertificates.isFor(certificate, host),
-                    "%s is not valid for %s; first install a certificate for the old and the new host",
-                    files.certificate(),
-                    host);
-                if (!PeerCertificates.isFor(certificate, oldHost)) {
-                  warnings.accept(
-                      "the certificate is not valid for "
-                          + oldHost
-                          + ", so each other node accepts this one only after the same command");
-                }
-              });
+          .ifPresent(files -> {
+            X509Certificate certificate = PeerCertificates.open(files).certificate();
+            String host = requireNonNull(after.get(self)).host();
+            String oldHost = requireNonNull(before.get(self)).host();
+            checkArgument(
+                PeerCertificates.isFor(certificate, host),
+                "%s is not valid for %s; first install a certificate for the old and the new host",
+                files.certificate(),
+                host);
+            if (!PeerCertificates.isFor(certificate, oldHost)) {
+              warnings.accept(
+                  "the certificate is not valid for "
+                      + oldHost
+                      + ", so each other node accepts this one only after the same command");
+            }
+          });
       members.move(self, changed, clock.millis());
       return after;
     }

@@ -132,9 +132,8 @@ public final class BackupRestorer {
       return Optional.of("version " + documents.present().version() + " of the cluster document");
     }
     return List.of("accounts", "suppression").stream()
-        .filter(
-            namespace ->
-                KeyValueTable.hasEntries(replicas.controlClient().group().view(), namespace))
+        .filter(namespace ->
+            KeyValueTable.hasEntries(replicas.controlClient().group().view(), namespace))
         .findFirst()
         .map(namespace -> namespace.equals("accounts") ? namespace : "a suppression list");
   }
@@ -180,10 +179,9 @@ public final class BackupRestorer {
       case WRITE_ENTRIES ->
           entries.overwrite(
               change.getWriteEntries().getChangesList().stream()
-                  .filter(
-                      entry ->
-                          !restore.getWithoutSecrets()
-                              || entry.getBackup() != EntryBackup.BACKUP_SECRET)
+                  .filter(entry ->
+                      !restore.getWithoutSecrets()
+                          || entry.getBackup() != EntryBackup.BACKUP_SECRET)
                   .toList());
       case SET_DOCUMENT -> check(replicas.controlClient().decide(change, TIMEOUT));
       case STORE_CHUNK -> pending.add(submit(change.getStoreChunk().getId(), change));

@@ -150,18 +150,15 @@ public final class Recovery implements AutoCloseable {
     Set<String> running = new ConcurrentSkipListSet<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       others()
-          .forEach(
-              (name, address) ->
-                  threads.execute(
-                      () -> {
-                        try (Socket socket = new Socket()) {
-                          socket.connect(
-                              address.toSocketAddress(), (int) CONNECT_TIMEOUT.toMillis());
-                          running.add(name);
-                        } catch (IOException e) {
-                          LOG.debug("node does not answer node={}", name, e);
-                        }
-                      }));
+          .forEach((name, address) ->
+              threads.execute(() -> {
+                try (Socket socket = new Socket()) {
+                  socket.connect(address.toSocketAddress(), (int) CONNECT_TIMEOUT.toMillis());
+                  running.add(name);
+                } catch (IOException e) {
+                  LOG.debug("node does not answer node={}", name, e);
+                }
+              }));
     }
     return running;
   }
@@ -171,16 +168,15 @@ public final class Recovery implements AutoCloseable {
     List<NewestEntry> newest = new ArrayList<>();
     storage
         .ends()
-        .forEach(
-            (group, end) ->
-                newest.add(
-                    new NewestEntry(
-                        group,
-                        Optional.of(end.stampMillis())
-                            .filter(millis -> millis > 0)
-                            .map(Instant::ofEpochMilli),
-                        end.term(),
-                        end.index())));
+        .forEach((group, end) ->
+            newest.add(
+                new NewestEntry(
+                    group,
+                    Optional.of(end.stampMillis())
+                        .filter(millis -> millis > 0)
+                        .map(Instant::ofEpochMilli),
+                    end.term(),
+                    end.index())));
     return newest;
   }
 
@@ -242,12 +238,11 @@ public final class Recovery implements AutoCloseable {
     for (Shard shard : shards) {
       shard
           .zones()
-          .forEach(
-              (zone, counts) -> {
-                if (counts.total() > 0) {
-                  zones.add(zone);
-                }
-              });
+          .forEach((zone, counts) -> {
+            if (counts.total() > 0) {
+              zones.add(zone);
+            }
+          });
     }
     return zones;
   }

@@ -76,12 +76,11 @@ public final class ShardRecovery {
     ReplicaPlacement.Nodes nodes =
         list.placement()
             .nodes(group)
-            .orElseThrow(
-                () ->
-                    refusal(
-                        "each node has a replica of "
-                            + group
-                            + ", so it has a majority like the cluster; check the network between the Raft ports"));
+            .orElseThrow(() ->
+                refusal(
+                    "each node has a replica of "
+                        + group
+                        + ", so it has a majority like the cluster; check the network between the Raft ports"));
     Map<String, ReplicaStatus> answers = ask(shard, group, nodes);
     // The order of Raft's elections.
     Optional<Map.Entry<String, ReplicaStatus>> newest =
@@ -98,12 +97,8 @@ public final class ShardRecovery {
           .setCompleteUntilMillis(source.getPosition().getStampMillis())
           .setDeliveries(
               source.getZonesList().stream()
-                  .mapToLong(
-                      zone ->
-                          zone.getQueued()
-                              + zone.getClaimed()
-                              + zone.getDeferred()
-                              + zone.getHeld())
+                  .mapToLong(zone ->
+                      zone.getQueued() + zone.getClaimed() + zone.getDeferred() + zone.getHeld())
                   .sum());
     }
     return withReplicas(plan, list);
@@ -157,17 +152,16 @@ public final class ShardRecovery {
     Set<String> asked = new TreeSet<>(nodes.complete());
     asked.addAll(nodes.copying()); // They can already be voters in Raft.
     Map<String, CompletableFuture<ReplicaStatus>> calls = new TreeMap<>();
-    asked.forEach(
-        node ->
-            calls.put(
-                node,
-                replicas
-                    .peerService(node)
-                    .status(
-                        shard + 1,
-                        ReplicaStatusRequest.newBuilder()
-                            .setLeaving(nodes.leaving().contains(node))
-                            .build())));
+    asked.forEach(node ->
+        calls.put(
+            node,
+            replicas
+                .peerService(node)
+                .status(
+                    shard + 1,
+                    ReplicaStatusRequest.newBuilder()
+                        .setLeaving(nodes.leaving().contains(node))
+                        .build())));
     long end = System.nanoTime() + ANSWER_TIMEOUT.toNanos();
     Map<String, ReplicaStatus> answers = new TreeMap<>();
     for (Map.Entry<String, CompletableFuture<ReplicaStatus>> call : calls.entrySet()) {
@@ -248,27 +242,23 @@ public final class ShardRecovery {
         replicas
             .host()
             .storageNumber(first)
-            .orElseThrow(
-                () ->
-                    refusal(
-                        "the data directory of node "
-                            + first
-                            + " is not known here yet; run the command on that node"));
+            .orElseThrow(() ->
+                refusal(
+                    "the data directory of node "
+                        + first
+                        + " is not known here yet; run the command on that node"));
     Set<String> copying = Set.copyOf(plan.getReplicasList().subList(1, plan.getReplicasCount()));
     var _ =
-        members.changeList(
-            list -> {
-              if (list.version() != planned.version()) {
-                throw refusal("the members of the cluster have just changed; repeat the command");
-              }
-              long firstIndex =
-                  RaftRecovery.nextIndex(replicas.groups().getFirst().applied().index(), list);
-              return list.withNamedReplicas(ShardFactory.groups(replicas.shards().size()))
-                  .withRecovered(
-                      group,
-                      new RecoveredShard(firstIndex, first, storage, source.isEmpty()),
-                      copying);
-            });
+        members.changeList(list -> {
+          if (list.version() != planned.version()) {
+            throw refusal("the members of the cluster have just changed; repeat the command");
+          }
+          long firstIndex =
+              RaftRecovery.nextIndex(replicas.groups().getFirst().applied().index(), list);
+          return list.withNamedReplicas(ShardFactory.groups(replicas.shards().size()))
+              .withRecovered(
+                  group, new RecoveredShard(firstIndex, first, storage, source.isEmpty()), copying);
+        });
     return plan;
   }
 
@@ -295,11 +285,10 @@ public final class ShardRecovery {
       throw refusal(group + " has stopped at " + plan.getRecord() + "; repeat the command");
     }
     var _ =
-        members.changeList(
-            list ->
-                list.skipped().contains(failed.getPlace())
-                    ? list
-                    : list.withSkipped(failed.getPlace()));
+        members.changeList(list ->
+            list.skipped().contains(failed.getPlace())
+                ? list
+                : list.withSkipped(failed.getPlace()));
     return plan;
   }
 
@@ -333,9 +322,8 @@ public final class ShardRecovery {
             + ": "
             + failed.getError();
     if (replicas.reports().all().values().stream()
-        .anyMatch(
-            report ->
-                report.getAppliedIndexesOrDefault(group, -1) >= failed.getPlace().getIndex())) {
+        .anyMatch(report ->
+            report.getAppliedIndexesOrDefault(group, -1) >= failed.getPlace().getIndex())) {
       throw refusal(
           failure
               + ". Another node has applied it, so it cannot be skipped. Restart the named nodes with the version of the others; if the error returns, run \"mailraft node rejoin\" there");

@@ -211,12 +211,11 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   public Optional<GroupMembers> members() {
     return status
         .filter(known -> known.getMembersCount() > 0)
-        .map(
-            known ->
-                new GroupMembers(
-                    Set.copyOf(known.getMembersList()),
-                    !known.getChanging(),
-                    known.getPosition().getIndex()));
+        .map(known ->
+            new GroupMembers(
+                Set.copyOf(known.getMembersList()),
+                !known.getChanging(),
+                known.getPosition().getIndex()));
   }
 
   @Override
@@ -302,13 +301,11 @@ public final class RemoteGroup implements RaftGroupHandle, ShardTotals, AutoClos
   public Optional<Map<String, Long>> oldest() {
     return status
         .filter(known -> !known.getCounting())
-        .map(
-            known ->
-                known.getZonesList().stream()
-                    .filter(zone -> zone.getOldestMillis() > 0)
-                    .collect(
-                        Collectors.toMap(
-                            ZoneDeliveries::getZone, ZoneDeliveries::getOldestMillis)));
+        .map(known ->
+            known.getZonesList().stream()
+                .filter(zone -> zone.getOldestMillis() > 0)
+                .collect(
+                    Collectors.toMap(ZoneDeliveries::getZone, ZoneDeliveries::getOldestMillis)));
   }
 
   @Override

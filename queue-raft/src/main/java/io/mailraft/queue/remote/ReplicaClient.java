@@ -95,19 +95,15 @@ final class ReplicaClient {
    *     answer
    */
   Rows readFrozen(String node, ReadRows request) {
-    return admitted(
-        () -> {
-          try {
-            return peers
-                .apply(node)
-                .read(group, request)
-                .get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-          } catch (ExecutionException | TimeoutException e) {
-            throw new StoreClosedException(
-                "node %s does not have the frozen state of %s any more: %s"
-                    .formatted(node, name, e.getCause() == null ? e : e.getCause()));
-          }
-        });
+    return admitted(() -> {
+      try {
+        return peers.apply(node).read(group, request).get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException | TimeoutException e) {
+        throw new StoreClosedException(
+            "node %s does not have the frozen state of %s any more: %s"
+                .formatted(node, name, e.getCause() == null ? e : e.getCause()));
+      }
+    });
   }
 
   private interface Read<T> {
@@ -225,11 +221,10 @@ final class ReplicaClient {
     List<String> order = new ArrayList<>(replicas.get());
     // Among failed nodes, the one whose failure is the oldest comes first.
     order.sort(
-        Comparator.comparingLong(
-            node -> {
-              Long failed = failedNanos.get(node);
-              return failed == null ? Long.MIN_VALUE : failed - now;
-            }));
+        Comparator.comparingLong(node -> {
+          Long failed = failedNanos.get(node);
+          return failed == null ? Long.MIN_VALUE : failed - now;
+        }));
     return order;
   }
 

@@ -256,12 +256,11 @@ public final class ReplicaReads implements ReplicaService {
     if (request.hasNode()) {
       shard
           .claimsWithOperation(request.getNode())
-          .forEach(
-              claim ->
-                  status.addWithOperation(
-                      DeliveryRef.newBuilder()
-                          .setId(claim.message().toByteString())
-                          .setSeq(claim.seq())));
+          .forEach(claim ->
+              status.addWithOperation(
+                  DeliveryRef.newBuilder()
+                      .setId(claim.message().toByteString())
+                      .setSeq(claim.seq())));
     }
     return CompletableFuture.completedFuture(status.build());
   }

@@ -79,14 +79,13 @@ public final class FormatUpgrade implements RaftGroupHandle.Listener {
     var _ =
         group
             .propose(record)
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure == null) {
-                    LOG.info("format level raised group={} level={}", group.name(), level);
-                  } else {
-                    LOG.debug("format level not raised, retrying group={}", group.name(), failure);
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure == null) {
+                LOG.info("format level raised group={} level={}", group.name(), level);
+              } else {
+                LOG.debug("format level not raised, retrying group={}", group.name(), failure);
+              }
+            });
   }
 
   @Override

@@ -205,20 +205,19 @@ public final class KeyValueStore {
   public <T, E extends Exception> Updated<T> update(
       Namespace<T> namespace, String key, Edit<T, E> edit) throws E, QueueException {
     List<Updated<T>> attempts = new ArrayList<>();
-    this.<E>commit(
-        () -> {
-          Optional<Row<T>> row = get(namespace, key);
-          Optional<T> before = row.map(Row::value);
-          Optional<T> after = edit.apply(before);
-          attempts.add(new Updated<>(before, after));
-          long revision = row.map(Row::revision).orElse(0L);
-          return after.equals(before)
-              ? List.of()
-              : List.of(
-                  after.isPresent()
-                      ? namespace.put(key, after.get(), revision)
-                      : namespace.delete(key, revision));
-        });
+    this.<E>commit(() -> {
+      Optional<Row<T>> row = get(namespace, key);
+      Optional<T> before = row.map(Row::value);
+      Optional<T> after = edit.apply(before);
+      attempts.add(new Updated<>(before, after));
+      long revision = row.map(Row::revision).orElse(0L);
+      return after.equals(before)
+          ? List.of()
+          : List.of(
+              after.isPresent()
+                  ? namespace.put(key, after.get(), revision)
+                  : namespace.delete(key, revision));
+    });
     return attempts.getLast();
   }
 

@@ -255,17 +255,16 @@ public final class LeaderClient implements RaftGroupHandle.Listener {
       attemptsInFlight.incrementAndGet();
       var _ =
           propose(peer.get())
-              .whenComplete(
-                  (value, failure) -> {
-                    if (failure == null) {
-                      shortestWaitNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::min);
-                      result.complete(value);
-                      return;
-                    }
-                    handleFailure(Failures.unwrap(failure));
-                    // Only after handleFailure has set mayBeStored, which another attempt may read.
-                    attemptsInFlight.decrementAndGet();
-                  });
+              .whenComplete((value, failure) -> {
+                if (failure == null) {
+                  shortestWaitNanos.accumulateAndGet(System.nanoTime() - startNanos, Math::min);
+                  result.complete(value);
+                  return;
+                }
+                handleFailure(Failures.unwrap(failure));
+                // Only after handleFailure has set mayBeStored, which another attempt may read.
+                attemptsInFlight.decrementAndGet();
+              });
     }
 
     private void handleFailure(Throwable cause) {

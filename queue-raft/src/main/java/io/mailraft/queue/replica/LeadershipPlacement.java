@@ -163,10 +163,9 @@ final class LeadershipPlacement {
   boolean isGoodLeader(String node) {
     return reports
         .of(node)
-        .filter(
-            report ->
-                !report.getHasStalledAsLeader()
-                    && TransferredWork.of(report) == TransferredWork.NOTHING)
+        .filter(report ->
+            !report.getHasStalledAsLeader()
+                && TransferredWork.of(report) == TransferredWork.NOTHING)
         .isPresent();
   }
 

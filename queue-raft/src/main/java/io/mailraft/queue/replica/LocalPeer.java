@@ -216,9 +216,8 @@ public final class LocalPeer implements PeerService {
       Optional<Reason> leaderReason = leaderReason(request);
       CompletableFuture<Explained> explained = requests().explainer().apply(request);
       return leaderReason
-          .map(
-              reason ->
-                  explained.thenApply(answer -> answer.toBuilder().addReasons(reason).build()))
+          .map(reason ->
+              explained.thenApply(answer -> answer.toBuilder().addReasons(reason).build()))
           .orElse(explained);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);

@@ -45,11 +45,10 @@ public final class MemberStore {
    * @return whether the list has changed
    */
   public boolean change(Change change) throws QueueException {
-    return changeList(
-        list -> {
-          Member next = change.apply(list);
-          return list.member(next.name()).filter(next::equals).isPresent() ? list : list.with(next);
-        });
+    return changeList(list -> {
+      Member next = change.apply(list);
+      return list.member(next.name()).filter(next::equals).isPresent() ? list : list.with(next);
+    });
   }
 
   /** Change of the list. */
@@ -132,21 +131,20 @@ public final class MemberStore {
   public boolean remove(
       String name, Optional<String> successor, Function<String, Optional<String>> check)
       throws QueueException {
-    return change(
-        list -> {
-          Member member = present(list, name);
-          if (member.state() == Member.State.REMOVING) {
-            return member;
-          }
-          Optional<String> refusal = majorityRefusal(list, name, successor);
-          if (refusal.isEmpty() && member.state() == Member.State.ACTIVE) {
-            refusal = check.apply(name);
-          }
-          if (refusal.isPresent()) {
-            throw refusal(refusal.get());
-          }
-          return member.with(Member.State.REMOVING);
-        });
+    return change(list -> {
+      Member member = present(list, name);
+      if (member.state() == Member.State.REMOVING) {
+        return member;
+      }
+      Optional<String> refusal = majorityRefusal(list, name, successor);
+      if (refusal.isEmpty() && member.state() == Member.State.ACTIVE) {
+        refusal = check.apply(name);
+      }
+      if (refusal.isPresent()) {
+        throw refusal(refusal.get());
+      }
+      return member.with(Member.State.REMOVING);
+    });
   }
 
   /** Returns whether a joining node replaces a member whose removal has not begun yet. */
@@ -184,12 +182,11 @@ public final class MemberStore {
               + " first");
     }
     return majorityRefusal("the cluster", name, remaining)
-        .or(
-            () ->
-                list.placement().shards().entrySet().stream()
-                    .filter(shard -> shard.getValue().complete().contains(name))
-                    .flatMap(shard -> shardRefusal(list, shard.getKey(), name).stream())
-                    .findFirst());
+        .or(() ->
+            list.placement().shards().entrySet().stream()
+                .filter(shard -> shard.getValue().complete().contains(name))
+                .flatMap(shard -> shardRefusal(list, shard.getKey(), name).stream())
+                .findFirst());
   }
 
   private Optional<String> shardRefusal(MemberList list, String shard, String name) {
@@ -198,14 +195,13 @@ public final class MemberStore {
     return remaining.isEmpty()
         ? Optional.of("node " + name + " has the only complete replica of " + shard + "; try later")
         : majorityRefusal(shard, name, remaining)
-            .map(
-                reason ->
-                    replicas.availability().isOut(ShardFactory.number(shard))
-                        ? shard
-                            + " has no majority; start its nodes, or run \"mailraft shard recover "
-                            + shard
-                            + "\" first"
-                        : reason);
+            .map(reason ->
+                replicas.availability().isOut(ShardFactory.number(shard))
+                    ? shard
+                        + " has no majority; start its nodes, or run \"mailraft shard recover "
+                        + shard
+                        + "\" first"
+                    : reason);
   }
 
   private Optional<String> majorityRefusal(String group, String name, Set<String> remaining) {

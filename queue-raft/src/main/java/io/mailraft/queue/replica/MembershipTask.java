@@ -106,10 +106,9 @@ public final class MembershipTask {
     for (Member member : control.current().members().present()) {
       members
           .replacementRefusal(member)
-          .ifPresent(
-              reason ->
-                  waiting.put(
-                      member.name(), "node " + member.replaces() + " cannot leave yet: " + reason));
+          .ifPresent(reason ->
+              waiting.put(
+                  member.name(), "node " + member.replaces() + " cannot leave yet: " + reason));
     }
     if (!waiting.equals(obstacles)) {
       waiting.forEach((node, reason) -> LOG.info("node waits node={} reason=\"{}\"", node, reason));
@@ -283,11 +282,10 @@ public final class MembershipTask {
     List<Replica> found = new ArrayList<>();
     ReplicaPlacement placement = control.current().members().placement();
     committed()
-        .forEach(
-            (group, voters) ->
-                placement.nodes(group).map(listed).orElse(Set.of()).stream()
-                    .filter(node -> voters.contains(node) == votes)
-                    .forEach(node -> found.add(new Replica(group, node))));
+        .forEach((group, voters) ->
+            placement.nodes(group).map(listed).orElse(Set.of()).stream()
+                .filter(node -> voters.contains(node) == votes)
+                .forEach(node -> found.add(new Replica(group, node))));
     return found;
   }
 
@@ -299,19 +297,17 @@ public final class MembershipTask {
       return List.of();
     }
     return list.present().stream()
-        .filter(
-            member ->
-                switch (member.state()) {
-                  case JOINING ->
-                      groups.entrySet().stream()
-                          .allMatch(
-                              group ->
-                                  group.getValue().contains(member.name())
-                                      || !list.replicas(group.getKey()).contains(member.name()));
-                  case REMOVING ->
-                      groups.values().stream().noneMatch(nodes -> nodes.contains(member.name()));
-                  case ACTIVE, REMOVED -> false;
-                })
+        .filter(member ->
+            switch (member.state()) {
+              case JOINING ->
+                  groups.entrySet().stream()
+                      .allMatch(group ->
+                          group.getValue().contains(member.name())
+                              || !list.replicas(group.getKey()).contains(member.name()));
+              case REMOVING ->
+                  groups.values().stream().noneMatch(nodes -> nodes.contains(member.name()));
+              case ACTIVE, REMOVED -> false;
+            })
         .toList();
   }
 
@@ -328,20 +324,18 @@ public final class MembershipTask {
         continue;
       }
       var _ =
-          members.changeList(
-              list ->
-                  list.isLeaving(old.node(), old.group())
-                      ? list.without(old.group(), old.node())
-                      : list);
+          members.changeList(list ->
+              list.isLeaving(old.node(), old.group())
+                  ? list.without(old.group(), old.node())
+                  : list);
       LOG.info("node has left a shard node={} group={}", old.node(), old.group());
     }
     for (Replica copy : copied()) {
       var _ =
-          members.changeList(
-              list ->
-                  list.hasReplica(copy.node(), copy.group())
-                      ? list
-                      : list.withCopied(copy.group(), copy.node()));
+          members.changeList(list ->
+              list.hasReplica(copy.node(), copy.group())
+                  ? list
+                  : list.withCopied(copy.group(), copy.node()));
       LOG.info("node has copied a shard node={} group={}", copy.node(), copy.group());
     }
     for (Member member : completed()) {
@@ -407,14 +401,13 @@ public final class MembershipTask {
   }
 
   private boolean set(String name, Member.State from, Member.State to) throws QueueException {
-    return members.change(
-        list -> {
-          Member member =
-              list.member(name)
-                  .orElseThrow(
-                      () -> new QueueException(QueueException.Reason.UNKNOWN, "no node " + name));
-          return member.state() == from ? member.with(to) : member;
-        });
+    return members.change(list -> {
+      Member member =
+          list.member(name)
+              .orElseThrow(
+                  () -> new QueueException(QueueException.Reason.UNKNOWN, "no node " + name));
+      return member.state() == from ? member.with(to) : member;
+    });
   }
 
   /** Returns what the change of a node waits for, as known to this node; empty: nothing. */

@@ -55,10 +55,9 @@ public final class MessageContent {
         chunk
             .get()
             .content()
-            .orElseThrow(
-                () ->
-                    new QueueException(
-                        Reason.INVALID, "cannot decompress chunk " + next + " of message " + id));
+            .orElseThrow(() ->
+                new QueueException(
+                    Reason.INVALID, "cannot decompress chunk " + next + " of message " + id));
     next++;
     read += content.length;
     return content;

@@ -215,10 +215,9 @@ public final class NodeReplicas implements AutoCloseable {
             shard ->
                 document
                     .get()
-                    .flatMap(
-                        found ->
-                            DeliveryLogPositions.unread(
-                                groups.getFirst().view(), found, shard, shards.size())),
+                    .flatMap(found ->
+                        DeliveryLogPositions.unread(
+                            groups.getFirst().view(), found, shard, shards.size())),
             traffic,
             shards::size,
             node ->
@@ -261,14 +260,13 @@ public final class NodeReplicas implements AutoCloseable {
             specs,
             port -> port.addService(service()),
             parentTasks);
-    host.onBroken(
-        cause -> {
-          try {
-            storageFailure.onBroken(cause, clock.millis(), peerClients.values());
-          } finally {
-            broken.accept(cause);
-          }
-        });
+    host.onBroken(cause -> {
+      try {
+        storageFailure.onBroken(cause, clock.millis(), peerClients.values());
+      } finally {
+        broken.accept(cause);
+      }
+    });
     reports.addListener((node, report, _) -> host.history().onAnswer(node, report.getMarks()));
     host.beforeOpen(this::followRemoteShards);
     groups.add(host.group(specs.getFirst().name()));
@@ -302,13 +300,12 @@ public final class NodeReplicas implements AutoCloseable {
             System::nanoTime,
             timer);
     known = new RecordCompatibility(() -> control.current().nodes().values());
-    host.onPropose(
-        (record, level) -> {
-          if (!clock.isKnown()) {
-            throw new BusyException("node " + self + " waits for the clocks of the other nodes");
-          }
-          return known.admit(record, level);
-        });
+    host.onPropose((record, level) -> {
+      if (!clock.isKnown()) {
+        throw new BusyException("node " + self + " waits for the clocks of the other nodes");
+      }
+      return known.admit(record, level);
+    });
     upgrade = new FormatUpgrade(groups, availability, control, settings.addresses().getVersion());
     placement =
         new LeadershipPlacement(
@@ -541,16 +538,15 @@ public final class NodeReplicas implements AutoCloseable {
       settings
           .cluster()
           .peers()
-          .forEach(
-              (node, address) -> {
-                if (!used.getOrDefault(node, address).equals(address)) {
-                  LOG.warn(
-                      "address in cluster.peers ignored; change addresses with \"mailraft node move\" node={} ignored={} used={}",
-                      node,
-                      address,
-                      used.get(node));
-                }
-              });
+          .forEach((node, address) -> {
+            if (!used.getOrDefault(node, address).equals(address)) {
+              LOG.warn(
+                  "address in cluster.peers ignored; change addresses with \"mailraft node move\" node={} ignored={} used={}",
+                  node,
+                  address,
+                  used.get(node));
+            }
+          });
     }
   }
 
@@ -567,23 +563,20 @@ public final class NodeReplicas implements AutoCloseable {
    */
   private synchronized void updatePeerClients() {
     Map<String, HostPort> addresses = members.addresses();
-    peerClients.forEach(
-        (peer, client) -> {
-          HostPort address = addresses.get(peer);
-          if (address == null
-              || (!client.address().equals(address)
-                  && (client.isUnreachable() || host.usesAddress(peer, address)))) {
-            peerClients.remove(peer);
-            client.close();
-          }
-        });
-    addresses.forEach(
-        (peer, address) -> {
-          if (!peer.equals(self) && !peerClients.containsKey(peer)) {
-            peerClients.put(
-                peer, new PeerClient(self, clusterName, peer, address, host.clientTls()));
-          }
-        });
+    peerClients.forEach((peer, client) -> {
+      HostPort address = addresses.get(peer);
+      if (address == null
+          || (!client.address().equals(address)
+              && (client.isUnreachable() || host.usesAddress(peer, address)))) {
+        peerClients.remove(peer);
+        client.close();
+      }
+    });
+    addresses.forEach((peer, address) -> {
+      if (!peer.equals(self) && !peerClients.containsKey(peer)) {
+        peerClients.put(peer, new PeerClient(self, clusterName, peer, address, host.clientTls()));
+      }
+    });
   }
 
   /** Returns the lease epochs of the live nodes by node number. */
@@ -699,10 +692,9 @@ public final class NodeReplicas implements AutoCloseable {
 
   /** Hides a lack of progress if another fault, such as a hung disk, names its cause. */
   private Optional<String> unexplained(Optional<String> effect) {
-    return effect.filter(
-        _ ->
-            storageFailure.fault().isEmpty()
-                && faults.transferredWork().compareTo(TransferredWork.LEADERSHIP) <= 0);
+    return effect.filter(_ ->
+        storageFailure.fault().isEmpty()
+            && faults.transferredWork().compareTo(TransferredWork.LEADERSHIP) <= 0);
   }
 
   public ProgressWatch progress() {
@@ -784,12 +776,11 @@ public final class NodeReplicas implements AutoCloseable {
     return peer == null
         ? CompletableFuture.failedFuture(new IllegalStateException("no client of node " + node))
         : peer.ask(NodeQuestion.newBuilder().setHealth(HealthQuestion.getDefaultInstance()).build())
-            .thenApply(
-                answer -> {
-                  String actual = answer.getHealth().getNode();
-                  checkState(actual.equals(node), "node %s has the address of %s", actual, node);
-                  return answer.getHealth();
-                });
+            .thenApply(answer -> {
+              String actual = answer.getHealth().getNode();
+              checkState(actual.equals(node), "node %s has the address of %s", actual, node);
+              return answer.getHealth();
+            });
   }
 
   CutLinks cutLinks() {
@@ -854,10 +845,9 @@ public final class NodeReplicas implements AutoCloseable {
   public List<String> deadNodes(Set<String> nodes) {
     List<String> unreachable = unreachableNodes();
     return nodes.stream()
-        .filter(
-            node ->
-                unreachable.contains(node)
-                    || control.current().node(node).filter(NodeRecord::live).isEmpty())
+        .filter(node ->
+            unreachable.contains(node)
+                || control.current().node(node).filter(NodeRecord::live).isEmpty())
         .sorted()
         .toList();
   }
@@ -964,17 +954,16 @@ public final class NodeReplicas implements AutoCloseable {
       String node, int group, long token, long endNanos) {
     return peerService(node)
         .checksum(group, token)
-        .exceptionallyCompose(
-            failure -> {
-              Throwable cause = Failures.unwrap(failure);
-              if (!(cause instanceof PeerException) || System.nanoTime() - endNanos >= 0) {
-                return CompletableFuture.failedFuture(cause);
-              }
-              return CompletableFuture.completedFuture(token)
-                  .thenComposeAsync(
-                      same -> requestChecksum(node, group, same, endNanos),
-                      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
-            });
+        .exceptionallyCompose(failure -> {
+          Throwable cause = Failures.unwrap(failure);
+          if (!(cause instanceof PeerException) || System.nanoTime() - endNanos >= 0) {
+            return CompletableFuture.failedFuture(cause);
+          }
+          return CompletableFuture.completedFuture(token)
+              .thenComposeAsync(
+                  same -> requestChecksum(node, group, same, endNanos),
+                  CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS));
+        });
   }
 
   /** Transfers the leadership of all groups that this node leads, if other nodes accept in time. */

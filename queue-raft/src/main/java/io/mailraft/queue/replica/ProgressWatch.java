@@ -202,13 +202,12 @@ public final class ProgressWatch {
 
   /** Returns a group with an age above the limit, which can be too low for a fault. */
   Optional<String> stall() {
-    return describe(
-        each ->
-            text(
-                each.age().compareTo(limit) >= 0,
-                "it has waited for %s for %d s",
-                each.group(),
-                each.age()));
+    return describe(each ->
+        text(
+            each.age().compareTo(limit) >= 0,
+            "it has waited for %s for %d s",
+            each.group(),
+            each.age()));
   }
 
   private static Optional<String> text(boolean applies, String format, String group, Duration age) {
@@ -329,13 +328,12 @@ public final class ProgressWatch {
               "writes of this node to %s have failed or been late for %d s",
               group.name(),
               commitAge)
-          .or(
-              () ->
-                  text(
-                      planning.lasts(time),
-                      "this node has handed out no waiting mail of %s for %d s",
-                      group.name(),
-                      planning.age));
+          .or(() ->
+              text(
+                  planning.lasts(time),
+                  "this node has handed out no waiting mail of %s for %d s",
+                  group.name(),
+                  planning.age));
     }
 
     private Duration highestAge() {

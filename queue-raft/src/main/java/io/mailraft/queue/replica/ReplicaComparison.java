@@ -39,12 +39,8 @@ public final class ReplicaComparison {
       CompletableFuture<Void> committed = replicas.takeChecksum(group, token, timeout);
       List<String> compared =
           nodes.stream()
-              .filter(
-                  node ->
-                      replicas
-                          .members()
-                          .list()
-                          .hasReplica(node, replicas.groups().get(group).name()))
+              .filter(node ->
+                  replicas.members().list().hasReplica(node, replicas.groups().get(group).name()))
               .toList();
       for (String node : compared) {
         all.add(

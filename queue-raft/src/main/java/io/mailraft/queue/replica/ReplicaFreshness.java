@@ -111,10 +111,9 @@ public final class ReplicaFreshness {
         .or(replicas.progress()::outdatedReason)
         // A lease is renewed only when this node has applied the renewal. So it also expires if the
         // node knows a leader, but its disk hangs or its process was paused.
-        .or(
-            () ->
-                isLeased.getAsBoolean()
-                    ? Optional.empty()
-                    : Optional.of("this node has no recent confirmation from a majority"));
+        .or(() ->
+            isLeased.getAsBoolean()
+                ? Optional.empty()
+                : Optional.of("this node has no recent confirmation from a majority"));
   }
 }

@@ -49,11 +49,10 @@ final class StorageFailureNotice {
         CompletableFuture.allOf(
                 peers.stream().map(peer -> peer.ask(question)).toArray(CompletableFuture<?>[]::new))
             .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .exceptionally(
-                error -> {
-                  LOG.debug("not all nodes know why this node stops", error);
-                  return null;
-                });
+            .exceptionally(error -> {
+              LOG.debug("not all nodes know why this node stops", error);
+              return null;
+            });
   }
 
   /** Returns the fault for the health reports during the stop; empty if nothing has failed. */

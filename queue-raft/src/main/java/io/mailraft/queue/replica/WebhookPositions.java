@@ -41,14 +41,13 @@ public final class WebhookPositions {
    */
   static Optional<UnreadEvents> unread(ReadView control, Webhooks webhooks, int shard, int shards) {
     return webhooks.endpoints().values().stream()
-        .flatMap(
-            endpoint ->
-                NAMESPACE
-                    .get(control, endpoint.name())
-                    .map(Row::value)
-                    .filter(state -> !isDisabled(endpoint, state))
-                    .map(state -> EventCursor.parse(state.getCursor()).of(shard))
-                    .stream())
+        .flatMap(endpoint ->
+            NAMESPACE
+                .get(control, endpoint.name())
+                .map(Row::value)
+                .filter(state -> !isDisabled(endpoint, state))
+                .map(state -> EventCursor.parse(state.getCursor()).of(shard))
+                .stream())
         .min(Comparator.<Position>naturalOrder())
         .map(first -> new UnreadEvents(first, webhooks.bytesMax() / shards));
   }

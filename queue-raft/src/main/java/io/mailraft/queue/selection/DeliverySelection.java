@@ -315,10 +315,9 @@ public final class DeliverySelection {
                 .anyMatch(account -> MessageOwner.is(message.getEnvelope(), account)))
         && includes(senderDomains, message.getEnvelope().getSenderDomain())
         && messageId
-            .map(
-                wanted ->
-                    TimelineReader.same(
-                        wanted, MessageIdField.bare(message.getEnvelope().getMessageId())))
+            .map(wanted ->
+                TimelineReader.same(
+                    wanted, MessageIdField.bare(message.getEnvelope().getMessageId())))
             .orElse(true)
         && includes(apiKeys, message.getEnvelope().getApiKey())
         && (senders.isEmpty()
@@ -344,11 +343,10 @@ public final class DeliverySelection {
 
   private static boolean matchesMailbox(Set<String> wanted, String address, String domain) {
     return wanted.stream()
-        .anyMatch(
-            one ->
-                one.startsWith("@")
-                    ? one.substring(1).equals(domain)
-                    : TimelineReader.same(one, address));
+        .anyMatch(one ->
+            one.startsWith("@")
+                ? one.substring(1).equals(domain)
+                : TimelineReader.same(one, address));
   }
 
   private static String domainOf(String address) {

@@ -29,9 +29,8 @@ public final class QueueRows {
     row.addAllAges(group.ages()).setOldestMillis(group.oldestMillis());
     group
         .reason()
-        .ifPresent(
-            reason ->
-                row.setCategory(ReplyCategories.name(reason.getKey())).setReply(reason.getValue()));
+        .ifPresent(reason ->
+            row.setCategory(ReplyCategories.name(reason.getKey())).setReply(reason.getValue()));
     return row;
   }
 

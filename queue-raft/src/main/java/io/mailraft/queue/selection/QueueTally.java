@@ -137,12 +137,9 @@ public final class QueueTally {
 
     private static void addAll(
         Map<ReplyCategory, Refusals> byCategory, Map<ReplyCategory, Refusals> others) {
-      others.forEach(
-          (category, more) ->
-              byCategory.merge(
-                  category,
-                  more,
-                  (one, two) -> new Refusals(one.count() + two.count(), one.reply())));
+      others.forEach((category, more) ->
+          byCategory.merge(
+              category, more, (one, two) -> new Refusals(one.count() + two.count(), one.reply())));
     }
 
     /** Returns the number of all deliveries. */
@@ -198,22 +195,17 @@ public final class QueueTally {
           .flatMap(state -> Stream.ofNullable(examples.get(state)))
           .reduce(Example::vote)
           .map(Example::id)
-          .ifPresent(
-              id ->
-                  parts.add(
-                      new Part(
-                          State.QUEUED, count(State.QUEUED) + count(State.ACTIVE), none, "", id)));
+          .ifPresent(id ->
+              parts.add(
+                  new Part(State.QUEUED, count(State.QUEUED) + count(State.ACTIVE), none, "", id)));
       Optional.ofNullable(examples.get(State.HELD))
           .map(Example::id)
           .ifPresent(id -> parts.add(new Part(State.HELD, count(State.HELD), none, "", id)));
       Optional.ofNullable(examples.get(State.DEFERRED))
           .map(Example::id)
-          .ifPresent(
-              id ->
-                  deferrals.forEach(
-                      (category, some) ->
-                          parts.add(
-                              new Part(State.DEFERRED, some.count(), category, some.reply(), id))));
+          .ifPresent(id ->
+              deferrals.forEach((category, some) ->
+                  parts.add(new Part(State.DEFERRED, some.count(), category, some.reply(), id))));
       return parts.stream().max(Comparator.comparingLong(Part::count));
     }
 
@@ -293,13 +285,12 @@ public final class QueueTally {
   public Map<String, Group> groups(By by, String zone, Optional<State> state) {
     Map<String, Group> groups = new HashMap<>();
     view(by)
-        .forEach(
-            (key, group) -> {
-              if ((zone.isEmpty() || key.zone().equals(zone))
-                  && (state.isEmpty() || key.state() == state.get())) {
-                groups.computeIfAbsent(key.name(), _ -> new Group()).addAll(group);
-              }
-            });
+        .forEach((key, group) -> {
+          if ((zone.isEmpty() || key.zone().equals(zone))
+              && (state.isEmpty() || key.state() == state.get())) {
+            groups.computeIfAbsent(key.name(), _ -> new Group()).addAll(group);
+          }
+        });
     return groups;
   }
 

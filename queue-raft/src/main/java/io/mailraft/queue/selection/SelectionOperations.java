@@ -357,22 +357,21 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
             id, store, shards, proposer, pace, () -> entries.leading() && !closed, clock);
     Thread.ofVirtual()
         .name("queue-operation-" + id)
-        .start(
-            () -> {
-              try {
-                task.run();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              } catch (RuntimeException e) {
-                if (!closed) {
-                  LOG.error("operation on a selection failed id={}", id, e);
-                  task.fail("internal error: " + e.getMessage());
-                }
-              } finally {
-                tasks.remove(id);
-                changed.set(true);
-              }
-            });
+        .start(() -> {
+          try {
+            task.run();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          } catch (RuntimeException e) {
+            if (!closed) {
+              LOG.error("operation on a selection failed id={}", id, e);
+              task.fail("internal error: " + e.getMessage());
+            }
+          } finally {
+            tasks.remove(id);
+            changed.set(true);
+          }
+        });
   }
 
   @Override

@@ -212,12 +212,11 @@ final class ClaimScheduler implements ShardEvents {
       stateMachine
           .counters()
           .lanes()
-          .forEach(
-              (lane, counts) -> {
-                if (counts.queued() > 0) {
-                  rotation.enter(lane);
-                }
-              });
+          .forEach((lane, counts) -> {
+            if (counts.queued() > 0) {
+              rotation.enter(lane);
+            }
+          });
       stateMachine
           .claims()
           .values()
@@ -575,14 +574,13 @@ final class ClaimScheduler implements ShardEvents {
       return false;
     }
     Optional<Map.Entry<Integer, NodeClaims>> candidate = nodes.nextNode(lane);
-    candidate.ifPresent(
-        entry -> {
-          propose(plans, entry.getKey(), entry.getValue(), lane, delivery);
-          // The lane is not in the rotation. Every earlier delivery of the lane is therefore
-          // proposed, or in an entry that is not applied yet; in that case an event queues it
-          // later.
-          cursors.advance(lane, delivery);
-        });
+    candidate.ifPresent(entry -> {
+      propose(plans, entry.getKey(), entry.getValue(), lane, delivery);
+      // The lane is not in the rotation. Every earlier delivery of the lane is therefore
+      // proposed, or in an entry that is not applied yet; in that case an event queues it
+      // later.
+      cursors.advance(lane, delivery);
+    });
     return candidate.isPresent();
   }
 

@@ -179,14 +179,13 @@ final class Counters {
    * one state, and has not entered the next one yet.
    */
   void applied() {
-    changedZones.forEach(
-        (zone, sum) ->
-            zones.compute(
-                zone,
-                (_, before) -> {
-                  DeliveryCounts after = before == null ? sum : before.plus(sum);
-                  return after.equals(DeliveryCounts.ZERO) ? null : after;
-                }));
+    changedZones.forEach((zone, sum) ->
+        zones.compute(
+            zone,
+            (_, before) -> {
+              DeliveryCounts after = before == null ? sum : before.plus(sum);
+              return after.equals(DeliveryCounts.ZERO) ? null : after;
+            }));
     changedZones.clear();
   }
 

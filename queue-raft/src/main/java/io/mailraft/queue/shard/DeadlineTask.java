@@ -101,10 +101,8 @@ final class DeadlineTask {
     if (committed) {
       operation
           .getDeliveriesList()
-          .forEach(
-              ref ->
-                  UnattemptedExpiryTask.log(
-                      ShardStateMachine.idOf(ref), operation.getReason(), view));
+          .forEach(ref ->
+              UnattemptedExpiryTask.log(ShardStateMachine.idOf(ref), operation.getReason(), view));
     }
     return committed;
   }

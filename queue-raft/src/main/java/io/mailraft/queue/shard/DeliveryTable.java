@@ -532,9 +532,8 @@ final class DeliveryTable {
     Priority priority = Flows.priority(operation.getPriority());
     Optional<StoredDelivery> row =
         find(delivery, batch)
-            .filter(
-                found ->
-                    isOpen(found.getState()) && Flows.priority(found.getPriority()) != priority);
+            .filter(found ->
+                isOpen(found.getState()) && Flows.priority(found.getPriority()) != priority);
     if (row.isEmpty()) {
       return false;
     }
@@ -846,12 +845,11 @@ final class DeliveryTable {
             .filter(found -> isOpen(found.getState()) && !found.getDelayNotified())
             .filter(
                 found -> NotificationTable.isRequested(NotificationKind.DELAYED, envelope, found));
-    row.ifPresent(
-        found ->
-            batch.put(
-                ShardKeys.DELIVERY,
-                ShardKeys.delivery(delivery),
-                found.toBuilder().setDelayNotified(true).build().toByteArray()));
+    row.ifPresent(found ->
+        batch.put(
+            ShardKeys.DELIVERY,
+            ShardKeys.delivery(delivery),
+            found.toBuilder().setDelayNotified(true).build().toByteArray()));
     return row.isPresent();
   }
 

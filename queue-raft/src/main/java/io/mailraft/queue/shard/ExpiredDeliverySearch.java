@@ -77,15 +77,14 @@ final class ExpiredDeliverySearch {
     stateMachine
         .counters()
         .lanes()
-        .forEach(
-            (lane, counts) -> {
-              if (counts.queued() > 0
-                  && !suspended.contains(lane.zone())
-                  && targets.find(Kind.DOMAIN, lane.domain()).isEmpty()
-                  && mayBeOverdue(lane, oldest, nowMillis)) {
-                lanes.add(lane);
-              }
-            });
+        .forEach((lane, counts) -> {
+          if (counts.queued() > 0
+              && !suspended.contains(lane.zone())
+              && targets.find(Kind.DOMAIN, lane.domain()).isEmpty()
+              && mayBeOverdue(lane, oldest, nowMillis)) {
+            lanes.add(lane);
+          }
+        });
     return lanes;
   }
 

@@ -205,19 +205,18 @@ final class HistoryRetention {
     long newest =
         Math.round(
             share.fraction() * Math.min(Math.floorDiv(bytesMax, BYTES_PER_NEWEST), NEWEST_MAX));
-    accounts.forEach(
-        (account, history) -> {
-          List<TrimTimelines> trims = new ArrayList<>(List.of(trim(account, old, 0)));
-          if (history.getBytes() > share.bytes()) {
-            long before =
-                newestFrom.computeIfAbsent(account, _ -> newestFrom(account, history, newest));
-            trims.add(trim(account, Math.min(before, firstUnread), share.bytes()));
-            if (before > firstUnread) {
-              trims.add(trim(account, before, unreadShare.bytes()));
-            }
-          }
-          trims.stream().filter(trim -> changes(trim, history, total)).forEach(selected::add);
-        });
+    accounts.forEach((account, history) -> {
+      List<TrimTimelines> trims = new ArrayList<>(List.of(trim(account, old, 0)));
+      if (history.getBytes() > share.bytes()) {
+        long before =
+            newestFrom.computeIfAbsent(account, _ -> newestFrom(account, history, newest));
+        trims.add(trim(account, Math.min(before, firstUnread), share.bytes()));
+        if (before > firstUnread) {
+          trims.add(trim(account, before, unreadShare.bytes()));
+        }
+      }
+      trims.stream().filter(trim -> changes(trim, history, total)).forEach(selected::add);
+    });
   }
 
   private static TrimTimelines trim(String account, long beforeMillis, long keptBytes) {

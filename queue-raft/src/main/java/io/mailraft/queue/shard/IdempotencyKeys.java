@@ -35,11 +35,10 @@ final class IdempotencyKeys {
 
   static Optional<Entry> find(IdempotencyKey key, ReadView view) {
     return view.get(ShardKeys.IDEMPOTENCY_KEY, key.getHash().toByteArray())
-        .map(
-            row ->
-                new Entry(
-                    ByteBuffer.wrap(row).getLong(),
-                    ByteString.copyFrom(row, Long.BYTES, row.length - Long.BYTES)));
+        .map(row ->
+            new Entry(
+                ByteBuffer.wrap(row).getLong(),
+                ByteString.copyFrom(row, Long.BYTES, row.length - Long.BYTES)));
   }
 
   static void remember(IdempotencyKey key, MessageId id, long stampMillis, Batch batch) {

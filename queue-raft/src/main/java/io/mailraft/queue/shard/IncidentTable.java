@@ -102,13 +102,12 @@ public final class IncidentTable {
   static void forgive(MessageId id, Batch batch) {
     MessageTable.find(id, batch)
         .filter(message -> message.getIncidents().getCount() > 0)
-        .ifPresent(
-            message ->
-                put(
-                    id,
-                    message,
-                    StoredIncidents.newBuilder().setRound(message.getIncidents().getRound() + 1),
-                    batch));
+        .ifPresent(message ->
+            put(
+                id,
+                message,
+                StoredIncidents.newBuilder().setRound(message.getIncidents().getRound() + 1),
+                batch));
   }
 
   private static void put(

@@ -128,18 +128,15 @@ final class NodeClaimsTable implements Reassignments.Nodes {
     boolean changed =
         pools
             .entrySet()
-            .removeIf(
-                pool -> {
-                  Map<Integer, NodeWeight> fresh = next.get(pool.getKey());
-                  return fresh == null
-                      || (!fresh.isEmpty() && !fresh.equals(pool.getValue().nodes()));
-                });
-    next.forEach(
-        (zone, weights) -> {
-          if (!weights.isEmpty()) {
-            pools.computeIfAbsent(zone, _ -> new Pool(weights, new WeightedShares<>()));
-          }
-        });
+            .removeIf(pool -> {
+              Map<Integer, NodeWeight> fresh = next.get(pool.getKey());
+              return fresh == null || (!fresh.isEmpty() && !fresh.equals(pool.getValue().nodes()));
+            });
+    next.forEach((zone, weights) -> {
+      if (!weights.isEmpty()) {
+        pools.computeIfAbsent(zone, _ -> new Pool(weights, new WeightedShares<>()));
+      }
+    });
     return changed;
   }
 
@@ -251,10 +248,9 @@ final class NodeClaimsTable implements Reassignments.Nodes {
         .max(
             Comparator.<Map.Entry<Integer, NodeClaims>>comparingDouble(
                     entry -> owed.getOrDefault(entry.getKey(), 0.0))
-                .thenComparingDouble(
-                    entry ->
-                        entry.getValue().freePart(lane)
-                            * (preferred.contains(entry.getKey()) ? PREFERRED_WEIGHT : 1))
+                .thenComparingDouble(entry ->
+                    entry.getValue().freePart(lane)
+                        * (preferred.contains(entry.getKey()) ? PREFERRED_WEIGHT : 1))
                 .thenComparing(entry -> entry.getKey() == self));
   }
 

@@ -183,10 +183,8 @@ final class NotificationTable {
 
   static StoredNotifications find(MessageId id, ReadView view) {
     return view.get(ShardKeys.MESSAGE_NOTIFICATIONS, ShardKeys.message(id))
-        .map(
-            row ->
-                Rows.parse(
-                    StoredNotifications.parser(), row, "the notifications about message", id))
+        .map(row ->
+            Rows.parse(StoredNotifications.parser(), row, "the notifications about message", id))
         .orElseGet(StoredNotifications::getDefaultInstance);
   }
 

@@ -97,11 +97,10 @@ public final class OrderedDeliveryReader {
           merge);
     }
     Optional<DeliveryId> next =
-        merge.next.or(
-            () ->
-                messages.size() < MESSAGES_MAX
-                    ? Optional.empty()
-                    : Optional.of(new DeliveryId(messages.getLast().id(), Integer.MAX_VALUE)));
+        merge.next.or(() ->
+            messages.size() < MESSAGES_MAX
+                ? Optional.empty()
+                : Optional.of(new DeliveryId(messages.getLast().id(), Integer.MAX_VALUE)));
     return new Page(withClaims(merge.rows), next);
   }
 
@@ -166,11 +165,10 @@ public final class OrderedDeliveryReader {
         ShardKeys.delivery(after(rows.getLast().id())),
         (key, value) -> claimed.add(ShardKeys.lastDelivery(key)));
     if (!claimed.isEmpty()) {
-      rows.replaceAll(
-          row ->
-              claimed.contains(row.id())
-                  ? new Row(row.id(), row.message(), row.delivery(), true)
-                  : row);
+      rows.replaceAll(row ->
+          claimed.contains(row.id())
+              ? new Row(row.id(), row.message(), row.delivery(), true)
+              : row);
     }
     return rows;
   }

@@ -253,14 +253,13 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
       ClaimSession session) {
     CompletableFuture<Subscriber> attached = new CompletableFuture<>();
     try {
-      thread.execute(
-          () -> {
-            try {
-              attached.complete(open(node, epoch, wanted, limits, holding, session));
-            } catch (NotLeaderException | RuntimeException e) {
-              attached.completeExceptionally(e);
-            }
-          });
+      thread.execute(() -> {
+        try {
+          attached.complete(open(node, epoch, wanted, limits, holding, session));
+        } catch (NotLeaderException | RuntimeException e) {
+          attached.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       attached.completeExceptionally(
           thread.isShutdown()
@@ -387,11 +386,10 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
     return group()
         .view()
         .get(ShardKeys.BODY, ShardKeys.body(id, chunk))
-        .map(
-            row ->
-                ContentRow.chunk(id, chunk, row)
-                    .orElseThrow(
-                        () -> damaged("wrong checksum of chunk " + chunk + " of message " + id)));
+        .map(row ->
+            ContentRow.chunk(id, chunk, row)
+                .orElseThrow(
+                    () -> damaged("wrong checksum of chunk " + chunk + " of message " + id)));
   }
 
   /**
@@ -474,15 +472,14 @@ public final class Shard implements RaftGroupHandle.Listener, ShardTotals, AutoC
   public List<Record> endLeases(int kept) {
     List<Record> ends = new ArrayList<>();
     new TreeMap<>(stateMachine.fences())
-        .forEach(
-            (node, fence) -> {
-              if (node != kept && fence.live()) {
-                ends.add(
-                    Record.newBuilder()
-                        .setFence(FenceNode.newBuilder().setNode(node).setEpoch(fence.epoch()))
-                        .build());
-              }
-            });
+        .forEach((node, fence) -> {
+          if (node != kept && fence.live()) {
+            ends.add(
+                Record.newBuilder()
+                    .setFence(FenceNode.newBuilder().setNode(node).setEpoch(fence.epoch()))
+                    .build());
+          }
+        });
     return ends;
   }
 

@@ -176,9 +176,8 @@ final class ShardLeader implements AutoCloseable {
   private OptionalInt ownerOf(String source) {
     return control.get().nodes().values().stream()
         .filter(NodeRecord::live)
-        .filter(
-            node ->
-                node.name().equals(source) || node.addresses().getSourcesList().contains(source))
+        .filter(node ->
+            node.name().equals(source) || node.addresses().getSourcesList().contains(source))
         .mapToInt(NodeRecord::number)
         .min();
   }
@@ -221,14 +220,13 @@ final class ShardLeader implements AutoCloseable {
         () -> {
           stateMachine
               .claims()
-              .forEach(
-                  (delivery, owner) -> {
-                    Long claim = reported.get(delivery);
-                    boolean holds = claim != null && owner.is(node, epoch, claim);
-                    if (owner.is(node, epoch, 0) && !holds) {
-                      lost.add(ref(delivery, owner.lane(), owner.index()));
-                    }
-                  });
+              .forEach((delivery, owner) -> {
+                Long claim = reported.get(delivery);
+                boolean holds = claim != null && owner.is(node, epoch, claim);
+                if (owner.is(node, epoch, 0) && !holds) {
+                  lost.add(ref(delivery, owner.lane(), owner.index()));
+                }
+              });
           ticket[0] = scheduler.attach(node, epoch, wanted, limits, session);
         });
     if (!lost.isEmpty()) {
@@ -258,13 +256,12 @@ final class ShardLeader implements AutoCloseable {
     var _ =
         group
             .propose(Record.newBuilder().setReturnClaims(claims).build())
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure instanceof BusyException && open) {
-                    CompletableFuture.delayedExecutor(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
-                        .execute(() -> returnClaims(claims));
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure instanceof BusyException && open) {
+                CompletableFuture.delayedExecutor(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                    .execute(() -> returnClaims(claims));
+              }
+            });
   }
 
   /** Returns why a queued delivery waits for another node; empty if it only waits for its turn. */
@@ -346,17 +343,16 @@ final class ShardLeader implements AutoCloseable {
 
   private void settle(ClaimDeliveries plan, CompletableFuture<ApplyResult> claimed) {
     var _ =
-        claimed.whenComplete(
-            (result, failure) -> {
-              if (failure == null) {
-                scheduler.settle(plan);
-              } else {
-                // The leadership was lost or the group is overloaded. Planning again at once would
-                // cause a busy loop.
-                CompletableFuture.delayedExecutor(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
-                    .execute(() -> scheduler.settle(plan));
-              }
-            });
+        claimed.whenComplete((result, failure) -> {
+          if (failure == null) {
+            scheduler.settle(plan);
+          } else {
+            // The leadership was lost or the group is overloaded. Planning again at once would
+            // cause a busy loop.
+            CompletableFuture.delayedExecutor(RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                .execute(() -> scheduler.settle(plan));
+          }
+        });
   }
 
   /** Adds claims for new messages to the entry that stores these messages. */
@@ -436,9 +432,8 @@ final class ShardLeader implements AutoCloseable {
         settings.assignments().get().map(Assignments::nodeWeights).orElse(Map.of()).entrySet()) {
       Map<Integer, Assignments.NodeWeight> byNumber = new HashMap<>();
       zone.getValue()
-          .forEach(
-              (name, weight) ->
-                  state.node(name).ifPresent(node -> byNumber.put(node.number(), weight)));
+          .forEach((name, weight) ->
+              state.node(name).ifPresent(node -> byNumber.put(node.number(), weight)));
       all.put(zone.getKey(), byNumber);
     }
     return all;
@@ -626,13 +621,11 @@ final class ShardLeader implements AutoCloseable {
     var _ =
         group
             .propose(record.build())
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure != null) {
-                    LOG.debug(
-                        "proposal failed group={} error={}", group.name(), failure.toString());
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure != null) {
+                LOG.debug("proposal failed group={} error={}", group.name(), failure.toString());
+              }
+            });
   }
 
   /**

@@ -730,13 +730,12 @@ final class ShardStateMachine implements ReplicatedState {
     List<DeliveryId> stale = new ArrayList<>();
     deliveries
         .claims()
-        .forEach(
-            (delivery, owner) -> {
-              boolean current = owner.epoch() == record.getEpoch() && record.getLive();
-              if (owner.node() == node && !current) {
-                stale.add(delivery);
-              }
-            });
+        .forEach((delivery, owner) -> {
+          boolean current = owner.epoch() == record.getEpoch() && record.getLive();
+          if (owner.node() == node && !current) {
+            stale.add(delivery);
+          }
+        });
     // Sorted by id, because the order of a hash map can differ between replicas.
     stale.sort(null);
     stale.forEach(delivery -> returnClaim(delivery, at, batch));

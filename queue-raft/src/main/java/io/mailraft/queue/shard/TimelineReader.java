@@ -130,10 +130,9 @@ public final class TimelineReader {
     view.prefetch(
         ShardKeys.EVENT,
         references.stream()
-            .map(
-                event ->
-                    ShardKeys.event(
-                        event.message(), event.position().index(), event.position().ordinal()))
+            .map(event ->
+                ShardKeys.event(
+                    event.message(), event.position().index(), event.position().ordinal()))
             .toList());
   }
 
@@ -225,10 +224,9 @@ public final class TimelineReader {
     return view.get(
             ShardKeys.EVENT,
             ShardKeys.event(reference.message(), position.index(), position.ordinal()))
-        .map(
-            row ->
-                new Event(
-                    reference.message(), position, TimelineTable.parse(reference.message(), row)));
+        .map(row ->
+            new Event(
+                reference.message(), position, TimelineTable.parse(reference.message(), row)));
   }
 
   /** Returns an event without a message; empty if it was removed. */
@@ -237,10 +235,8 @@ public final class TimelineReader {
     return view.get(
             ShardKeys.EVENT,
             ShardKeys.event(MessageId.CLUSTER, position.index(), position.ordinal()))
-        .map(
-            row ->
-                new Event(
-                    MessageId.CLUSTER, position, TimelineTable.parse(MessageId.CLUSTER, row)));
+        .map(row ->
+            new Event(MessageId.CLUSTER, position, TimelineTable.parse(MessageId.CLUSTER, row)));
   }
 
   private static Position accepted(StoredMessage stored) {

@@ -178,12 +178,11 @@ final class UnattemptedExpiryTask {
           return false;
         }
         some.getValue()
-            .forEach(
-                overdue ->
-                    log(
-                        new DeliveryId(MessageId.of(overdue.getId()), overdue.getSeq()),
-                        some.getKey(),
-                        view));
+            .forEach(overdue ->
+                log(
+                    new DeliveryId(MessageId.of(overdue.getId()), overdue.getSeq()),
+                    some.getKey(),
+                    view));
       }
       batch = deliveries.next(BATCH);
     }
@@ -210,15 +209,14 @@ final class UnattemptedExpiryTask {
   static void log(DeliveryId delivery, String reason, ReadView view) {
     DeliveryTable.find(delivery, view)
         .filter(row -> row.getState() == DeliveryState.END_EXPIRED)
-        .ifPresent(
-            row ->
-                MESSAGES
-                    .atInfo()
-                    .addKeyValue("id", delivery.message().toString())
-                    .addKeyValue("seq", delivery.seq())
-                    .addKeyValue("zone", row.getZone())
-                    .addKeyValue("domain", row.getDomain())
-                    .addKeyValue("reply", reason)
-                    .log("expired"));
+        .ifPresent(row ->
+            MESSAGES
+                .atInfo()
+                .addKeyValue("id", delivery.message().toString())
+                .addKeyValue("seq", delivery.seq())
+                .addKeyValue("zone", row.getZone())
+                .addKeyValue("domain", row.getDomain())
+                .addKeyValue("reply", reason)
+                .log("expired"));
   }
 }

@@ -235,13 +235,12 @@ public final class SenderActions implements KeyValueTable.Listener {
     for (SenderRates.Check check : SenderRates.checks(document.get().senderRules())) {
       SenderRule rule = check.rule();
       Map<String, StoredSenderAction> last = new HashMap<>();
-      stored.forEach(
-          (key, row) -> {
-            String account = row.value().getAccount();
-            if (key.equals(key(started(rule, new Violation(account, ""))))) {
-              last.put(account, row.value());
-            }
-          });
+      stored.forEach((key, row) -> {
+        String account = row.value().getAccount();
+        if (key.equals(key(started(rule, new Violation(account, ""))))) {
+          last.put(account, row.value());
+        }
+      });
       for (Violation violation : rates.violations(check, last)) {
         if (!isReplaced.test(violation.account()) && room-- > 0) {
           StoredSenderAction action = started(rule, violation);

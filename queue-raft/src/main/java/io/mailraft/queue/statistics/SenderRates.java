@@ -135,22 +135,21 @@ final class SenderRates {
     Map<String, Counts> afterEnd = afterEnd(last, fromHour);
     List<Violation> found = new ArrayList<>();
     window(fromHour)
-        .forEach(
-            (account, all) -> {
-              Optional<StoredSenderAction> before = Optional.ofNullable(last.get(account));
-              if (all.events() < rule.minimum()
-                  || rule.except().contains(AccountIds.name(account))
-                  || before.filter(action -> action.getClosedMillis() == 0).isPresent()) {
-                return;
-              }
-              Period period =
-                  new Period(
-                      account,
-                      afterEnd.getOrDefault(account, all),
-                      before.map(StoredSenderAction::getClosedMillis).orElse(0L));
-              reason(check, period, fromHour)
-                  .ifPresent(reason -> found.add(new Violation(account, reason)));
-            });
+        .forEach((account, all) -> {
+          Optional<StoredSenderAction> before = Optional.ofNullable(last.get(account));
+          if (all.events() < rule.minimum()
+              || rule.except().contains(AccountIds.name(account))
+              || before.filter(action -> action.getClosedMillis() == 0).isPresent()) {
+            return;
+          }
+          Period period =
+              new Period(
+                  account,
+                  afterEnd.getOrDefault(account, all),
+                  before.map(StoredSenderAction::getClosedMillis).orElse(0L));
+          reason(check, period, fromHour)
+              .ifPresent(reason -> found.add(new Violation(account, reason)));
+        });
     return found;
   }
 
@@ -175,13 +174,12 @@ final class SenderRates {
             sums.computeIfAbsent(row.getName(), _ -> new Counts()).add(row.getCounts());
           }
         });
-    last.forEach(
-        (account, action) -> {
-          if (ends.containsKey(account)) {
-            sums.computeIfAbsent(account, _ -> new Counts())
-                .subtract(Counts.of(action.getClosedCounts()));
-          }
-        });
+    last.forEach((account, action) -> {
+      if (ends.containsKey(account)) {
+        sums.computeIfAbsent(account, _ -> new Counts())
+            .subtract(Counts.of(action.getClosedCounts()));
+      }
+    });
     return sums;
   }
 

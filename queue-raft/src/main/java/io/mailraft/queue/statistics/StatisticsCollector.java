@@ -123,13 +123,12 @@ public final class StatisticsCollector {
           accepted == 0
               ? tally.getCounts()
               : counts.add(Counter.ACCEPTED, -accepted).toByteString();
-      tables.forEach(
-          (view, table) -> {
-            ByteString added = view.countsAcceptance() ? tally.getCounts() : afterAcceptance;
-            if (!added.isEmpty()) {
-              view.names(tally).forEach(name -> table.add(name, tally.getAccount(), added));
-            }
-          });
+      tables.forEach((view, table) -> {
+        ByteString added = view.countsAcceptance() ? tally.getCounts() : afterAcceptance;
+        if (!added.isEmpty()) {
+          view.names(tally).forEach(name -> table.add(name, tally.getAccount(), added));
+        }
+      });
     }
   }
 
@@ -301,22 +300,21 @@ public final class StatisticsCollector {
     long day = hour / CountStore.DAY_HOURS;
     boolean hasHours = day >= today() - CountStore.HOURS_KEPT_DAYS;
     List<List<EntryChange>> views = new ArrayList<>();
-    counts.tables.forEach(
-        (view, table) -> {
-          List<EntryChange> changes = new ArrayList<>();
-          views.add(changes);
-          if (!hasHours) {
-            changes.add(dayChange(view, day, table));
-            return;
-          }
-          if (!table.isEmpty()) {
-            Optional<Row<StoredCounts>> before = store.hour(view, hour);
-            before.ifPresent(row -> table.add(row.value()));
-            changes.add(put(CountStore.hourKey(view, hour), table, before));
-          }
-          // The sum of the day is outdated.
-          store.day(view, day).ifPresent(row -> changes.add(row.deletion()));
-        });
+    counts.tables.forEach((view, table) -> {
+      List<EntryChange> changes = new ArrayList<>();
+      views.add(changes);
+      if (!hasHours) {
+        changes.add(dayChange(view, day, table));
+        return;
+      }
+      if (!table.isEmpty()) {
+        Optional<Row<StoredCounts>> before = store.hour(view, hour);
+        before.ifPresent(row -> table.add(row.value()));
+        changes.add(put(CountStore.hourKey(view, hour), table, before));
+      }
+      // The sum of the day is outdated.
+      store.day(view, day).ifPresent(row -> changes.add(row.deletion()));
+    });
     return views;
   }
 
@@ -454,31 +452,30 @@ public final class StatisticsCollector {
   private long writeFirstHours(SortedMap<Long, List<SampleStatistics>> byHour)
       throws QueueException {
     AtomicLong lastHour = new AtomicLong();
-    entries.commit(
-        () -> {
-          Optional<Row<StoredCountPositions>> positions = positions();
-          // Otherwise the leader could store the sum of a day that lacks these hours.
-          List<EntryChange> all =
-              new ArrayList<>(List.of(positionsChange(positions, unchanged(positions))));
-          Set<String> keys = new HashSet<>();
-          long bytes = bytes(all);
-          for (Map.Entry<Long, List<SampleStatistics>> hour : byHour.entrySet()) {
-            Hour counts = new Hour();
-            hour.getValue().forEach(sample -> counts.add(CountMessages.tally(sample)));
-            List<EntryChange> changes = flat(changes(hour.getKey(), counts));
-            bytes += bytes(changes);
-            // Hours can share the entries of their day. The later hour must read the changed
-            // entries.
-            boolean overlaps = changes.stream().map(EntryChange::getKey).anyMatch(keys::contains);
-            if (overlaps || (bytes > KeyValueStore.WRITE_MAX && !keys.isEmpty())) {
-              break;
-            }
-            changes.forEach(change -> keys.add(change.getKey()));
-            all.addAll(changes);
-            lastHour.set(hour.getKey());
-          }
-          return all;
-        });
+    entries.commit(() -> {
+      Optional<Row<StoredCountPositions>> positions = positions();
+      // Otherwise the leader could store the sum of a day that lacks these hours.
+      List<EntryChange> all =
+          new ArrayList<>(List.of(positionsChange(positions, unchanged(positions))));
+      Set<String> keys = new HashSet<>();
+      long bytes = bytes(all);
+      for (Map.Entry<Long, List<SampleStatistics>> hour : byHour.entrySet()) {
+        Hour counts = new Hour();
+        hour.getValue().forEach(sample -> counts.add(CountMessages.tally(sample)));
+        List<EntryChange> changes = flat(changes(hour.getKey(), counts));
+        bytes += bytes(changes);
+        // Hours can share the entries of their day. The later hour must read the changed
+        // entries.
+        boolean overlaps = changes.stream().map(EntryChange::getKey).anyMatch(keys::contains);
+        if (overlaps || (bytes > KeyValueStore.WRITE_MAX && !keys.isEmpty())) {
+          break;
+        }
+        changes.forEach(change -> keys.add(change.getKey()));
+        all.addAll(changes);
+        lastHour.set(hour.getKey());
+      }
+      return all;
+    });
     return lastHour.get();
   }
 }

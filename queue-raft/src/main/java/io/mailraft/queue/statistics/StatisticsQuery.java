@@ -215,11 +215,10 @@ public final class StatisticsQuery {
                 Objects.requireNonNullElseGet(sums.remove(CountTable.OTHER), Counts::new);
             CountTable.largestFirst(sums).stream()
                 .skip(NAMES_MAX / 2)
-                .forEach(
-                    small -> {
-                      other.add(small.getValue());
-                      sums.remove(small.getKey());
-                    });
+                .forEach(small -> {
+                  other.add(small.getValue());
+                  sums.remove(small.getKey());
+                });
             sums.put(CountTable.OTHER, other);
           }
         });
@@ -230,14 +229,13 @@ public final class StatisticsQuery {
   private static Series rest(Series total, Collection<Series> rows, View view) {
     Series rest = new Series();
     rest.sum.add(rest(total.sum, rows.stream().map(row -> row.sum), view));
-    total.steps.forEach(
-        (hour, counts) ->
-            rest.steps.put(
-                hour,
-                rest(
-                    counts,
-                    rows.stream().map(row -> row.steps.getOrDefault(hour, new Counts())),
-                    view)));
+    total.steps.forEach((hour, counts) ->
+        rest.steps.put(
+            hour,
+            rest(
+                counts,
+                rows.stream().map(row -> row.steps.getOrDefault(hour, new Counts())),
+                view)));
     rest.steps.values().removeIf(counts -> counts.events() == 0);
     return rest;
   }
@@ -293,12 +291,11 @@ public final class StatisticsQuery {
   private static StatisticsRow.Builder message(String name, Series series) {
     StatisticsRow.Builder row =
         StatisticsRow.newBuilder().setName(name).setSum(CountMessages.of(series.sum));
-    series.steps.forEach(
-        (hour, counts) ->
-            row.addSteps(
-                StatisticsStep.newBuilder()
-                    .setFromMillis(hour * CountStore.HOUR_MILLIS)
-                    .setSum(CountMessages.of(counts))));
+    series.steps.forEach((hour, counts) ->
+        row.addSteps(
+            StatisticsStep.newBuilder()
+                .setFromMillis(hour * CountStore.HOUR_MILLIS)
+                .setSum(CountMessages.of(counts))));
     return row;
   }
 }

@@ -58,15 +58,14 @@ record View(List<Property> properties, OptionalInt part) {
     return ALL.stream()
         .filter(view -> wanted.equals(Set.copyOf(view.properties)))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "the statistics do not combine "
-                        + wanted.stream()
-                            .sorted()
-                            .map(Property::id)
-                            .collect(Collectors.joining(" and "))
-                        + "; use one property, or the receiver and one other"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "the statistics do not combine "
+                    + wanted.stream()
+                        .sorted()
+                        .map(Property::id)
+                        .collect(Collectors.joining(" and "))
+                    + "; use one property, or the receiver and one other"));
   }
 
   /** Returns the parts in which this view is stored, or only this view. */

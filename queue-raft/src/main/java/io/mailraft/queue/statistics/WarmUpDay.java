@@ -209,10 +209,8 @@ final class WarmUpDay {
             .filter(one -> (total.sent - one.sent) * SHARED_FROM >= total.sent)
             .filter(one -> one.of(signal) * total.sent > total.of(signal) * one.sent)
             .min(
-                Comparator.comparingDouble(
-                    one ->
-                        percent(
-                            total.of(signal) - one.of(signal), total.sent - one.sent, sentMin)));
+                Comparator.comparingDouble(one ->
+                    percent(total.of(signal) - one.of(signal), total.sent - one.sent, sentMin)));
     if (leftOut.isPresent()) {
       count -= leftOut.get().of(signal);
       sent -= leftOut.get().sent;

@@ -119,15 +119,14 @@ final class WarmUpResults {
    */
   List<List<EntryChange>> writes(List<Long> next) {
     List<EntryChange> changes = new ArrayList<>();
-    changed.forEach(
-        (key, entry) -> {
-          StoredWarmUpDay.Builder stored = entry.results().stored();
-          List<Long> before = entry.nextIndexes();
-          for (int shard = 0; shard < Math.max(before.size(), next.size()); shard++) {
-            stored.addNextIndexes(Math.max(index(before, shard), index(next, shard)));
-          }
-          changes.add(NAMESPACE.put(key(day, key), stored.build(), entry.revision()));
-        });
+    changed.forEach((key, entry) -> {
+      StoredWarmUpDay.Builder stored = entry.results().stored();
+      List<Long> before = entry.nextIndexes();
+      for (int shard = 0; shard < Math.max(before.size(), next.size()); shard++) {
+        stored.addNextIndexes(Math.max(index(before, shard), index(next, shard)));
+      }
+      changes.add(NAMESPACE.put(key(day, key), stored.build(), entry.revision()));
+    });
     return Lists.partition(changes, WRITTEN_MAX);
   }
 

@@ -284,11 +284,8 @@ public final class WarmUps {
     }
     List<String> receivers = receiver.isEmpty() ? List.copyOf(known) : List.of(receiver);
     for (List<String> part : Lists.partition(receivers, WarmUpResults.WRITTEN_MAX)) {
-      entries.commit(
-          () ->
-              part.stream()
-                  .map(name -> edited(new WarmUpKey(source, name), warmUp, edit))
-                  .toList());
+      entries.commit(() ->
+          part.stream().map(name -> edited(new WarmUpKey(source, name), warmUp, edit)).toList());
     }
   }
 
@@ -320,10 +317,9 @@ public final class WarmUps {
     return keys.stream()
         .filter(key -> receivers.contains(key.receiver()))
         .sorted(Comparator.comparing(WarmUpKey::source).thenComparing(WarmUpKey::receiver))
-        .flatMap(
-            key ->
-                Optional.ofNullable(warmUps.get(key.source())).stream()
-                    .map(warmUp -> withSent(key, status(key, warmUp))))
+        .flatMap(key ->
+            Optional.ofNullable(warmUps.get(key.source())).stream()
+                .map(warmUp -> withSent(key, status(key, warmUp))))
         .toList();
   }
 

@@ -66,11 +66,10 @@ final class WitnessTable {
   /** Returns the stored witnesses by account, without those that {@link #add} has added. */
   Map<String, List<StoredWitness>> stored() {
     Map<String, List<StoredWitness>> stored = new HashMap<>();
-    before.ifPresent(
-        row ->
-            row.value()
-                .getAccountsList()
-                .forEach(account -> stored.put(account.getAccount(), account.getWitnessesList())));
+    before.ifPresent(row ->
+        row.value()
+            .getAccountsList()
+            .forEach(account -> stored.put(account.getAccount(), account.getWitnessesList())));
     return stored;
   }
 
@@ -140,12 +139,11 @@ final class WitnessTable {
     }
     shrink();
     StoredWitnesses.Builder value = StoredWitnesses.newBuilder();
-    accounts.forEach(
-        (account, witnesses) ->
-            value.addAccounts(
-                StoredAccountWitnesses.newBuilder()
-                    .setAccount(account)
-                    .addAllWitnesses(witnesses.values())));
+    accounts.forEach((account, witnesses) ->
+        value.addAccounts(
+            StoredAccountWitnesses.newBuilder()
+                .setAccount(account)
+                .addAllWitnesses(witnesses.values())));
     return Optional.of(
         NAMESPACE.put(key(hour), value.build(), before.map(Row::revision).orElse(0L)));
   }

@@ -84,17 +84,16 @@ final class BufferedBatch implements Batch {
   void drain(Sink sink) {
     checkOpen();
     closed = true;
-    changes.forEach(
-        (key, change) -> {
-          byte[] value = change.value;
-          boolean once = key.table.removal() == Table.Removal.ONCE;
-          if (change.deletesExisting && (once || value == null)) {
-            sink.remove(key.table, key.bytes);
-          }
-          if (value != null) {
-            sink.put(key.table, key.bytes, value);
-          }
-        });
+    changes.forEach((key, change) -> {
+      byte[] value = change.value;
+      boolean once = key.table.removal() == Table.Removal.ONCE;
+      if (change.deletesExisting && (once || value == null)) {
+        sink.remove(key.table, key.bytes);
+      }
+      if (value != null) {
+        sink.put(key.table, key.bytes, value);
+      }
+    });
   }
 
   private void checkOpen() {

@@ -506,22 +506,21 @@ public final class TrafficHistory {
   /** Returns the results of hosts with a result since a time. */
   public synchronized List<HostResults> hosts(long fromMillis, long nowMillis) {
     List<HostResults> results = new ArrayList<>();
-    hosts.forEach(
-        (key, host) -> {
-          if (host.lastMillis >= fromMillis) {
-            results.add(
-                new HostResults(
-                    key.zone(),
-                    key.host(),
-                    perMinute(host, Result.DELIVERED, nowMillis),
-                    perMinute(host, Result.DEFERRED, nowMillis),
-                    perMinute(host, Result.BOUNCED, nowMillis),
-                    categories(host, nowMillis),
-                    host.lastRefusal,
-                    List.copyOf(host.sources),
-                    host.lastMillis));
-          }
-        });
+    hosts.forEach((key, host) -> {
+      if (host.lastMillis >= fromMillis) {
+        results.add(
+            new HostResults(
+                key.zone(),
+                key.host(),
+                perMinute(host, Result.DELIVERED, nowMillis),
+                perMinute(host, Result.DEFERRED, nowMillis),
+                perMinute(host, Result.BOUNCED, nowMillis),
+                categories(host, nowMillis),
+                host.lastRefusal,
+                List.copyOf(host.sources),
+                host.lastMillis));
+      }
+    });
     return results;
   }
 
@@ -555,37 +554,34 @@ public final class TrafficHistory {
     SavedTraffic.Builder saved =
         SavedTraffic.newBuilder().setSinceMillis(sinceMillis).addAllPositions(positions.values());
     missed.stream().filter(each -> each.getLast() >= first).forEach(saved::addMissed);
-    zones.forEach(
-        (name, counts) -> {
-          ZoneTraffic zone =
-              ZoneTraffic.newBuilder()
-                  .setZone(name)
-                  .addAllMinutes(counts.save(first))
-                  .setDeliveredMillis(lastDelivery(name).millis())
-                  .setRecentDeliveries(lastDelivery(name).recent())
-                  .build();
-          if (zone.getMinutesCount() > 0
-              || TimeUnit.MINUTES.toMillis(first) - zone.getDeliveredMillis()
-                  < IDLE_KEPT.toMillis()) {
-            saved.addZones(zone);
-          }
-        });
-    hosts.forEach(
-        (key, host) -> {
-          HostTraffic.Builder traffic =
-              HostTraffic.newBuilder()
-                  .setZone(key.zone())
-                  .setHost(key.host())
-                  .addAllMinutes(host.minutes.save(first))
-                  .addAllCategories(host.categories.save(first / CATEGORY_MINUTES))
-                  .addAllSources(host.sources)
-                  .putAllRefusedSources(host.refusedSources)
-                  .setLastRefusal(host.lastRefusal)
-                  .setLastMillis(host.lastMillis);
-          if (traffic.getMinutesCount() > 0) {
-            saved.addHosts(traffic);
-          }
-        });
+    zones.forEach((name, counts) -> {
+      ZoneTraffic zone =
+          ZoneTraffic.newBuilder()
+              .setZone(name)
+              .addAllMinutes(counts.save(first))
+              .setDeliveredMillis(lastDelivery(name).millis())
+              .setRecentDeliveries(lastDelivery(name).recent())
+              .build();
+      if (zone.getMinutesCount() > 0
+          || TimeUnit.MINUTES.toMillis(first) - zone.getDeliveredMillis() < IDLE_KEPT.toMillis()) {
+        saved.addZones(zone);
+      }
+    });
+    hosts.forEach((key, host) -> {
+      HostTraffic.Builder traffic =
+          HostTraffic.newBuilder()
+              .setZone(key.zone())
+              .setHost(key.host())
+              .addAllMinutes(host.minutes.save(first))
+              .addAllCategories(host.categories.save(first / CATEGORY_MINUTES))
+              .addAllSources(host.sources)
+              .putAllRefusedSources(host.refusedSources)
+              .setLastRefusal(host.lastRefusal)
+              .setLastMillis(host.lastMillis);
+      if (traffic.getMinutesCount() > 0) {
+        saved.addHosts(traffic);
+      }
+    });
     return saved.build();
   }
 }

@@ -146,12 +146,11 @@ class NodeLeaseTest {
               }
               return now.get();
             })) {
-      lease.start(
-          held -> {
-            if (held.epoch() > EPOCH) {
-              next.complete(held);
-            }
-          });
+      lease.start(held -> {
+        if (held.epoch() > EPOCH) {
+          next.complete(held);
+        }
+      });
       lease.first().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
       assertThat(lease.alive(EPOCH)).isTrue();
       armed.set(true);

@@ -225,11 +225,10 @@ class OutcomeJournalTest {
     try (OutcomeJournal journal = new OutcomeJournal(file())) {
       Thread interrupted =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    Thread.currentThread().interrupt();
-                    journal.append(outcome(1));
-                  });
+              .start(() -> {
+                Thread.currentThread().interrupt();
+                journal.append(outcome(1));
+              });
       interrupted.join();
       journal.append(outcome(2));
       journal.written().join();

@@ -324,12 +324,11 @@ class LeaseExpirerTest {
       group.broken = true;
       advance(TERM);
     }
-    await(
-        () -> {
-          synchronized (group) {
-            return !group.broken;
-          }
-        });
+    await(() -> {
+      synchronized (group) {
+        return !group.broken;
+      }
+    });
     assertThat(live()).as("the expiry was not proposed").isTrue();
     advance(TERM);
     await(() -> !live());

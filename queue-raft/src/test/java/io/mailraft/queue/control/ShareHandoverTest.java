@@ -30,16 +30,15 @@ final class ShareHandoverTest {
   private static ZoneConfig zone(String name, int connections, String... addresses) {
     List<PoolSource> pool =
         Arrays.stream(addresses)
-            .map(
-                text -> {
-                  String[] parts = text.split("/", -1);
-                  return new PoolSource(
-                      parts[0],
-                      Optional.empty(),
-                      parts.length > 1 ? Integer.parseInt(parts[1]) : 1,
-                      Optional.empty(),
-                      Optional.empty());
-                })
+            .map(text -> {
+              String[] parts = text.split("/", -1);
+              return new PoolSource(
+                  parts[0],
+                  Optional.empty(),
+                  parts.length > 1 ? Integer.parseInt(parts[1]) : 1,
+                  Optional.empty(),
+                  Optional.empty());
+            })
             .toList();
     return new ZoneConfig(
         name,

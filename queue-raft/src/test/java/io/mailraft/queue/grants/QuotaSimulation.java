@@ -172,17 +172,15 @@ final class QuotaSimulation {
     /** Records the units of a message. Called when they are charged. */
     private void taken(QuotaReservation reservation, Map<QuotaCounter, Long> needs) {
       Map<Window, Long> uses = new HashMap<>();
-      needs.forEach(
-          (counter, units) ->
-              uses.put(new Window(counter, nodeQuotas.windowMillis(counter)), units));
-      uses.forEach(
-          (window, units) -> {
-            long sum = QuotaSimulation.this.taken.merge(window, units, Long::sum);
-            worst = Math.max(worst, sum - settings.limit());
-            if (window.counter().windowMillis(groupTime()) != window.millis()) {
-              misplaced++;
-            }
-          });
+      needs.forEach((counter, units) ->
+          uses.put(new Window(counter, nodeQuotas.windowMillis(counter)), units));
+      uses.forEach((window, units) -> {
+        long sum = QuotaSimulation.this.taken.merge(window, units, Long::sum);
+        worst = Math.max(worst, sum - settings.limit());
+        if (window.counter().windowMillis(groupTime()) != window.millis()) {
+          misplaced++;
+        }
+      });
       NodeQuotas chargedBy = nodeQuotas;
       if (random.nextInt(100) < settings.giveBackPercent()) {
         at(
@@ -215,22 +213,21 @@ final class QuotaSimulation {
         table
             .row(counter.name())
             .map(row -> row.parts().get(dead))
-            .ifPresent(
-                part ->
-                    table.apply(
-                        GrantQuota.newBuilder()
-                            .addGrants(
-                                QuotaGrant.newBuilder()
-                                    .setCounter(counter.name())
-                                    .setNode(dead)
-                                    .setEpoch(part.epoch())
-                                    .setRequestNumber(part.requestNumber() + 1)
-                                    .setWindowMillis(
-                                        table.row(counter.name()).orElseThrow().windowMillis())
-                                    .setPart(0)
-                                    .setLimit(settings.limit()))
-                            .build(),
-                        batch));
+            .ifPresent(part ->
+                table.apply(
+                    GrantQuota.newBuilder()
+                        .addGrants(
+                            QuotaGrant.newBuilder()
+                                .setCounter(counter.name())
+                                .setNode(dead)
+                                .setEpoch(part.epoch())
+                                .setRequestNumber(part.requestNumber() + 1)
+                                .setWindowMillis(
+                                    table.row(counter.name()).orElseThrow().windowMillis())
+                                .setPart(0)
+                                .setLimit(settings.limit()))
+                        .build(),
+                    batch));
       }
       store.commit(batch, new AppliedPosition(1, applied, applied));
     }
@@ -346,11 +343,10 @@ final class QuotaSimulation {
   /** Runs the simulation with new mail on every node. */
   QuotaSimulation run(long seconds) {
     nodes.getFirst().lead();
-    nodes.forEach(
-        node -> {
-          at(random.nextLong(100 * MILLI), node::step);
-          at(random.nextLong(100 * MILLI), node::send);
-        });
+    nodes.forEach(node -> {
+      at(random.nextLong(100 * MILLI), node::step);
+      at(random.nextLong(100 * MILLI), node::send);
+    });
     if (settings.faults()) {
       at(2000 * MILLI, this::killSomeone);
     }

@@ -81,13 +81,12 @@ final class SimulatedQuotaTest {
         new QuotaSimulation(3, 3, new Settings(200, 10, 100, false, false, 0, Plant.NONE))
             .run(SECONDS);
     run.taken()
-        .forEach(
-            (window, units) -> {
-              if (window.counter().equals(QuotaSimulation.RECIPIENTS)
-                  && window.millis() + 60_000 <= SECONDS * 1000L) {
-                assertThat(units).isGreaterThan(200 - 10);
-              }
-            });
+        .forEach((window, units) -> {
+          if (window.counter().equals(QuotaSimulation.RECIPIENTS)
+              && window.millis() + 60_000 <= SECONDS * 1000L) {
+            assertThat(units).isGreaterThan(200 - 10);
+          }
+        });
   }
 
   @Test

@@ -79,12 +79,11 @@ class CutLinksTest {
     for (int second = 0; second < seconds; second++) {
       faults.clear();
       congested.forEach(direction -> answered.put(direction, OptionalLong.of(nanos)));
-      reports.forEach(
-          (node, own) -> {
-            nanos += Duration.ofSeconds(1).toNanos() / NODES.size() + 1;
-            detector(node).check().ifPresent(text -> faults.put(node, text));
-            own.refresh(NODES);
-          });
+      reports.forEach((node, own) -> {
+        nanos += Duration.ofSeconds(1).toNanos() / NODES.size() + 1;
+        detector(node).check().ifPresent(text -> faults.put(node, text));
+        own.refresh(NODES);
+      });
       everSick.addAll(faults.keySet());
     }
   }

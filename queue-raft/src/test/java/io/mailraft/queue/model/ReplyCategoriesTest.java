@@ -10,10 +10,9 @@ final class ReplyCategoriesTest {
   @Test
   void each_category_can_be_stored_under_its_name() {
     assertThat(ReplyCategory.values())
-        .allSatisfy(
-            category ->
-                assertThat(ReplyCategories.name(ReplyCategories.stored(category)))
-                    .isEqualTo(category.id()));
+        .allSatisfy(category ->
+            assertThat(ReplyCategories.name(ReplyCategories.stored(category)))
+                .isEqualTo(category.id()));
     assertThat(Arrays.stream(io.mailraft.api.log.ReplyCategory.values()).map(ReplyCategories::name))
         .hasSize(ReplyCategory.values().length + 2);
   }

@@ -51,16 +51,14 @@ class ClusterDocumentsTest {
         long seen = round;
         List<Callable<OptionalLong>> calls =
             List.of("n1", "n2", "n3", "n1", "n2", "n3").stream()
-                .<Callable<OptionalLong>>map(
-                    node ->
-                        () -> {
-                          ClusterDocuments documents = cluster.queue(node).documents();
-                          OptionalLong made =
-                              documents.replace(change(seen, "by " + node), TIMEOUT);
-                          // On return, this replica has applied the result, successful or not.
-                          assertThat(documents.present().version()).isGreaterThan(seen);
-                          return made;
-                        })
+                .<Callable<OptionalLong>>map(node ->
+                    () -> {
+                      ClusterDocuments documents = cluster.queue(node).documents();
+                      OptionalLong made = documents.replace(change(seen, "by " + node), TIMEOUT);
+                      // On return, this replica has applied the result, successful or not.
+                      assertThat(documents.present().version()).isGreaterThan(seen);
+                      return made;
+                    })
                 .toList();
         List<Long> made = new ArrayList<>();
         for (Future<OptionalLong> call : operators.invokeAll(calls)) {

@@ -162,9 +162,8 @@ class SuspensionsTest {
     MemoryStore store = new MemoryStore(control.tables());
     control.load(store);
     WriteEntries.Builder write = WriteEntries.newBuilder();
-    suspensions.forEach(
-        (target, suspension) ->
-            write.addChanges(SuspendedTargets.NAMESPACE.put(target.key(), suspension, 0)));
+    suspensions.forEach((target, suspension) ->
+        write.addChanges(SuspendedTargets.NAMESPACE.put(target.key(), suspension, 0)));
     AppliedPosition at = new AppliedPosition(1, 1, 1);
     Batch batch = store.begin();
     var _ =

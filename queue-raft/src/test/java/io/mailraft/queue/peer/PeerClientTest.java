@@ -301,12 +301,11 @@ class PeerClientTest {
     await(() -> service.subscription(0).closed);
     service.proposals.clear();
     Server next = startServer(port);
-    await(
-        () -> {
-          CompletableFuture<ApplyResult> again = client.propose(1, RECORD);
-          await(() -> again.isDone() || !service.proposals.isEmpty());
-          return !service.proposals.isEmpty();
-        });
+    await(() -> {
+      CompletableFuture<ApplyResult> again = client.propose(1, RECORD);
+      await(() -> again.isDone() || !service.proposals.isEmpty());
+      return !service.proposals.isEmpty();
+    });
     next.shutdownNow();
   }
 

@@ -363,11 +363,8 @@ class MessageHistoryTest {
       assertThat(all(history, tagged("receipt", 0, middle), 3))
           .isEqualTo(shop.stream().filter(id -> id.millis() < middle).toList());
       assertThat(history.search(to("user2@d2.example"), Optional.empty(), 1).messages().getFirst())
-          .satisfies(
-              match ->
-                  assertThat(match.deliveries())
-                      .extracting(ListedDelivery::seq)
-                      .containsExactly(2));
+          .satisfies(match ->
+              assertThat(match.deliveries()).extracting(ListedDelivery::seq).containsExactly(2));
     }
   }
 
@@ -413,14 +410,13 @@ class MessageHistoryTest {
       assertThat(stream.next(5, Duration.ofMillis(1)).events()).isEmpty();
       Thread submitting =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      submit(queue, 1, "a@example.com");
-                    } catch (QueueException e) {
-                      throw new IllegalStateException(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  submit(queue, 1, "a@example.com");
+                } catch (QueueException e) {
+                  throw new IllegalStateException(e);
+                }
+              });
       List<String> seen = read(stream, 1);
       submitting.join();
       assertThat(seen).hasSize(1);

@@ -155,13 +155,12 @@ class QueueBrowserTest {
         QueueBrowser browser = cluster.queue(node).browser();
         await("deferral", () -> browser.page(State.DEFERRED, ZONE, "", 10).rows().size() == 3);
         assertThat(browser.page(State.DEFERRED, ZONE, "", 10).rows())
-            .allSatisfy(
-                row -> {
-                  assertThat(row.id()).isEqualTo(id);
-                  assertThat(row.claimed()).isFalse();
-                  assertThat(row.delivery().getState()).isEqualTo(DeliveryState.DELIVERY_DEFERRED);
-                  assertThat(row.delivery().getReply()).isNotEmpty();
-                })
+            .allSatisfy(row -> {
+              assertThat(row.id()).isEqualTo(id);
+              assertThat(row.claimed()).isFalse();
+              assertThat(row.delivery().getState()).isEqualTo(DeliveryState.DELIVERY_DEFERRED);
+              assertThat(row.delivery().getReply()).isNotEmpty();
+            })
             .hasSize(3);
         // Rows of other zones are read and skipped.
         DeliveryPage none = browser.page(State.DEFERRED, "rare", "", 10, 2);

@@ -69,16 +69,15 @@ class FormatsTest {
     Set<String> releasedTypes =
         release.lines().stream().map(FormatsTest::type).collect(Collectors.toSet());
     List<String> problems = new ArrayList<>();
-    current.forEach(
-        (line, since) -> {
-          boolean released = release.lines().contains(line);
-          // A new message type is used by a new field, which declares the level.
-          if (!released && since != next && releasedTypes.contains(type(line))) {
-            problems.add("new, so declare [(format.since) = " + next + "]: " + line);
-          } else if (released && since > release.level()) {
-            problems.add("released already, so remove (format.since) = " + since + ": " + line);
-          }
-        });
+    current.forEach((line, since) -> {
+      boolean released = release.lines().contains(line);
+      // A new message type is used by a new field, which declares the level.
+      if (!released && since != next && releasedTypes.contains(type(line))) {
+        problems.add("new, so declare [(format.since) = " + next + "]: " + line);
+      } else if (released && since > release.level()) {
+        problems.add("released already, so remove (format.since) = " + since + ": " + line);
+      }
+    });
     release.lines().stream()
         .filter(line -> !current.containsKey(line))
         .forEach(line -> problems.add("released, so it must not change: " + line));

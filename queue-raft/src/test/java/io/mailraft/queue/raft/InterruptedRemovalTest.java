@@ -56,21 +56,20 @@ final class InterruptedRemovalTest {
       AtomicReference<Exception> failure = new AtomicReference<>();
       Thread change =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      cluster
-                          .host(stays)
-                          .changeMembers(
-                              TestCluster.GROUP,
-                              peers.keySet(),
-                              MemberList.of(peers).present().stream()
-                                  .filter(member -> member.name().equals(stays))
-                                  .toList());
-                    } catch (Exception e) {
-                      failure.set(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  cluster
+                      .host(stays)
+                      .changeMembers(
+                          TestCluster.GROUP,
+                          peers.keySet(),
+                          MemberList.of(peers).present().stream()
+                              .filter(member -> member.name().equals(stays))
+                              .toList());
+                } catch (Exception e) {
+                  failure.set(e);
+                }
+              });
       assertThat(received.await(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS)).isTrue();
       cluster.stop(stays);
       stopped.countDown();

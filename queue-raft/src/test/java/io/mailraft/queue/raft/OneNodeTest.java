@@ -67,22 +67,20 @@ class OneNodeTest {
     CompletableFuture<Boolean> rejected = new CompletableFuture<>();
     cluster
         .stateMachine("n1")
-        .reject(
-            _ -> {
-              applying.complete(true);
-              return rejected.join();
-            });
+        .reject(_ -> {
+          applying.complete(true);
+          return rejected.join();
+        });
     // The stop fails the proposal, so this callback pauses it. An event loop of Netty ends 2 s
     // after its shutdown.
     CompletableFuture<Thread> paused =
         cluster
             .group("n1")
             .propose(TestCluster.token(7))
-            .handle(
-                (_, _) -> {
-                  var _ = rejected.completeOnTimeout(false, 4, TimeUnit.SECONDS).join();
-                  return Thread.currentThread();
-                });
+            .handle((_, _) -> {
+              var _ = rejected.completeOnTimeout(false, 4, TimeUnit.SECONDS).join();
+              return Thread.currentThread();
+            });
     applying.get(60, TimeUnit.SECONDS);
 
     assertTimeoutPreemptively(
@@ -118,14 +116,13 @@ class OneNodeTest {
       for (int caller = 0; caller < callers; caller++) {
         long base = caller * 1_000_000L;
         done.add(
-            threads.submit(
-                () -> {
-                  CompletableFuture<ApplyResult> last = null;
-                  for (int i = 0; i < each; i++) {
-                    last = group.propose(TestCluster.token(base + i));
-                  }
-                  return last == null ? null : last.get(60, TimeUnit.SECONDS);
-                }));
+            threads.submit(() -> {
+              CompletableFuture<ApplyResult> last = null;
+              for (int i = 0; i < each; i++) {
+                last = group.propose(TestCluster.token(base + i));
+              }
+              return last == null ? null : last.get(60, TimeUnit.SECONDS);
+            }));
       }
       for (Future<?> caller : done) {
         caller.get(60, TimeUnit.SECONDS);

@@ -56,23 +56,22 @@ final class ProposerMeasurement {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int caller = 0; caller < callers; caller++) {
         int number = caller;
-        threads.execute(
-            () -> {
-              long[] callerTimes = new long[64];
-              int count = 0;
-              for (long from = System.nanoTime(); from < end; ) {
-                group.propose(record).join();
-                long to = System.nanoTime();
-                if (count == callerTimes.length) {
-                  callerTimes = Arrays.copyOf(callerTimes, 2 * count);
-                }
-                callerTimes[count++] = to - from;
-                from = to;
-              }
-              times[number] = Arrays.copyOf(callerTimes, count);
-              done.addAndGet(count);
-              finished.countDown();
-            });
+        threads.execute(() -> {
+          long[] callerTimes = new long[64];
+          int count = 0;
+          for (long from = System.nanoTime(); from < end; ) {
+            group.propose(record).join();
+            long to = System.nanoTime();
+            if (count == callerTimes.length) {
+              callerTimes = Arrays.copyOf(callerTimes, 2 * count);
+            }
+            callerTimes[count++] = to - from;
+            from = to;
+          }
+          times[number] = Arrays.copyOf(callerTimes, count);
+          done.addAndGet(count);
+          finished.countDown();
+        });
       }
       finished.await();
     }

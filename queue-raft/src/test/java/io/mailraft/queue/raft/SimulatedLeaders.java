@@ -116,10 +116,9 @@ public final class SimulatedLeaders implements AutoCloseable {
     RaftConfigurationProto.Builder members = RaftConfigurationProto.newBuilder();
     cluster
         .peers()
-        .forEach(
-            (node, address) ->
-                members.addPeers(
-                    RaftPeerProto.newBuilder().setId(id(node)).setAddress(address.toString())));
+        .forEach((node, address) ->
+            members.addPeers(
+                RaftPeerProto.newBuilder().setId(id(node)).setAddress(address.toString())));
     return LogEntryProto.newBuilder()
         .setTerm(term)
         .setIndex(index)

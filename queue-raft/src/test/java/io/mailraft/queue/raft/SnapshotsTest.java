@@ -76,12 +76,11 @@ public class SnapshotsTest {
       AtomicInteger more = new AtomicInteger();
       Thread proposer =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    while (!stop.get()) {
-                      cluster.propose(TestCluster.token(more.incrementAndGet()));
-                    }
-                  });
+              .start(() -> {
+                while (!stop.get()) {
+                  cluster.propose(TestCluster.token(more.incrementAndGet()));
+                }
+              });
       // The leader sends the snapshot while the group is still being opened.
       cluster.openingTime(Duration.ofSeconds(6));
       cluster.start(away);
@@ -129,12 +128,11 @@ public class SnapshotsTest {
       AtomicBoolean stop = new AtomicBoolean();
       Thread proposer =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    for (int i = 0; !stop.get(); i++) {
-                      cluster.propose(TestCluster.chunk(i % rows, body));
-                    }
-                  });
+              .start(() -> {
+                for (int i = 0; !stop.get(); i++) {
+                  cluster.propose(TestCluster.chunk(i % rows, body));
+                }
+              });
       try {
         cluster.start(away);
         TestCluster.await(

@@ -38,14 +38,13 @@ class ThreeNodesTest {
       Queue<Long> acknowledged = new ConcurrentLinkedQueue<>();
       try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
         for (int i = 0; i < 4; i++) {
-          threads.execute(
-              () -> {
-                while (!stop.get()) {
-                  long token = next.incrementAndGet();
-                  cluster.propose(TestCluster.token(token));
-                  acknowledged.add(token);
-                }
-              });
+          threads.execute(() -> {
+            while (!stop.get()) {
+              long token = next.incrementAndGet();
+              cluster.propose(TestCluster.token(token));
+              acknowledged.add(token);
+            }
+          });
         }
         TestCluster.await("records", () -> acknowledged.size() > 200);
         String old = cluster.leader();

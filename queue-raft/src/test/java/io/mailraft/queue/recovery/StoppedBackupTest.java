@@ -129,13 +129,11 @@ class StoppedBackupTest {
     assertThat(end.getUnreadable()).isEqualTo(problems.size());
     assertThat(end.getDocuments()).isOne();
     assertThat(messages)
-        .allMatch(
-            message ->
-                message.getChunks() > 0
-                    || message
-                        .getBody()
-                        .equals(
-                            ByteString.copyFrom(QueueCluster.body((int) message.getBodyBytes()))))
+        .allMatch(message ->
+            message.getChunks() > 0
+                || message
+                    .getBody()
+                    .equals(ByteString.copyFrom(QueueCluster.body((int) message.getBodyBytes()))))
         .extracting(StoreMessage::getId)
         .doesNotHaveDuplicates();
     return messages.size();
@@ -202,9 +200,7 @@ class StoppedBackupTest {
     }
     assertThat(all)
         .as("a list that continues after the damage")
-        .anyMatch(
-            problem ->
-                problem.contains("the list of messages is damaged")
-                    && !problem.endsWith("its end"));
+        .anyMatch(problem ->
+            problem.contains("the list of messages is damaged") && !problem.endsWith("its end"));
   }
 }

@@ -34,11 +34,10 @@ final class ChangeBarrierTest {
       cluster
           .queue(sick)
           .changes()
-          .addDerivedState(
-              () -> {
-                questions.incrementAndGet();
-                recovered.join();
-              });
+          .addDerivedState(() -> {
+            questions.incrementAndGet();
+            recovered.join();
+          });
       Map<String, String> derived = new ConcurrentHashMap<>();
       for (String node : cluster.running()) {
         Queue queue = cluster.queue(node);

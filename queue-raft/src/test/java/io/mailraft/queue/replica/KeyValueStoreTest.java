@@ -96,9 +96,8 @@ class KeyValueStoreTest {
       assertThat(store.get(FRUIT, "elderberry")).isEmpty();
       assertThat(store.write(List.of(eaten))).isTrue();
 
-      assertThatThrownBy(
-              () ->
-                  store.put(Namespace.ofText("Fruit\0", EntryBackup.BACKUP_INCLUDED), "apple", ""))
+      assertThatThrownBy(() ->
+              store.put(Namespace.ofText("Fruit\0", EntryBackup.BACKUP_INCLUDED), "apple", ""))
           .hasMessageContaining("invalid namespace");
 
       assertThat(
@@ -123,17 +122,13 @@ class KeyValueStoreTest {
       KeyValueStore store = cluster.queue("n1").entries();
       List<Future<?>> running =
           IntStream.range(0, 4)
-              .<Future<?>>mapToObj(
-                  writer ->
-                      writers.submit(
-                          () -> {
-                            for (int n = 0; n < 5; n++) {
-                              var _ =
-                                  store.update(
-                                      COUNTER, "total", old -> Optional.of(old.orElse(0) + 1));
-                            }
-                            return null;
-                          }))
+              .<Future<?>>mapToObj(writer ->
+                  writers.submit(() -> {
+                    for (int n = 0; n < 5; n++) {
+                      var _ = store.update(COUNTER, "total", old -> Optional.of(old.orElse(0) + 1));
+                    }
+                    return null;
+                  }))
               .toList();
       for (Future<?> one : running) {
         one.get();

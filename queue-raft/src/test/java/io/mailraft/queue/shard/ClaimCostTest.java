@@ -99,19 +99,18 @@ class ClaimCostTest {
         plans
             .getFirst()
             .getDeliveriesList()
-            .forEach(
-                ref ->
-                    apply(
-                        Record.newBuilder()
-                            .setOutcomes(
-                                Outcomes.newBuilder()
-                                    .setNode(1)
-                                    .setEpoch(EPOCH)
-                                    .addOutcomes(
-                                        Outcome.newBuilder()
-                                            .setId(ref.getId())
-                                            .setSeq(ref.getSeq())
-                                            .setKind(kind)))));
+            .forEach(ref ->
+                apply(
+                    Record.newBuilder()
+                        .setOutcomes(
+                            Outcomes.newBuilder()
+                                .setNode(1)
+                                .setEpoch(EPOCH)
+                                .addOutcomes(
+                                    Outcome.newBuilder()
+                                        .setId(ref.getId())
+                                        .setSeq(ref.getSeq())
+                                        .setKind(kind)))));
       }
       return counting.rows();
     }

@@ -460,23 +460,21 @@ class ClaimSchedulerTest {
     }
     claimOnce();
     Map.copyOf(stateMachine.claims())
-        .forEach(
-            (delivery, owner) -> {
-              if (owner.node() == NODE) {
-                outcome(owner.ref(delivery), OutcomeKind.RETURNED);
-              }
-            });
+        .forEach((delivery, owner) -> {
+          if (owner.node() == NODE) {
+            outcome(owner.ref(delivery), OutcomeKind.RETURNED);
+          }
+        });
     claimOnce();
     assertThat(claimsOf(NODE, "a.example")).isEqualTo(12);
   }
 
   private void deliverAllOfLightNode() {
     Map.copyOf(stateMachine.claims())
-        .forEach(
-            (delivery, owner) -> {
-              if (owner.node() == LIGHT) {
-                outcome(LIGHT, owner.ref(delivery), OutcomeKind.DELIVERED);
-              }
-            });
+        .forEach((delivery, owner) -> {
+          if (owner.node() == LIGHT) {
+            outcome(LIGHT, owner.ref(delivery), OutcomeKind.DELIVERED);
+          }
+        });
   }
 }

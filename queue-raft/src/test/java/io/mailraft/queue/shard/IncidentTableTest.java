@@ -116,10 +116,9 @@ class IncidentTableTest {
   private List<Integer> held() {
     List<Integer> held =
         IntStream.rangeClosed(1, 3)
-            .filter(
-                seq ->
-                    DeliveryTable.find(new DeliveryId(ID, seq), store).orElseThrow().getState()
-                        == DeliveryState.HELD)
+            .filter(seq ->
+                DeliveryTable.find(new DeliveryId(ID, seq), store).orElseThrow().getState()
+                    == DeliveryState.HELD)
             .boxed()
             .toList();
     assertThat(IncidentTable.held(store)).isEqualTo(held.size());

@@ -230,15 +230,14 @@ class KeysPropertyTest {
                 .addRecords(store(2, hash))
                 .addRecords(forget),
             Entry.newBuilder().setStampMillis(201).addRecords(store(3, hash)))
-        .forEach(
-            entry -> {
-              AppliedPosition at =
-                  new AppliedPosition(1, store.applied().index() + 1, entry.getStampMillis());
-              Batch batch = store.begin();
-              results.addAll(stateMachine.apply(entry.build(), at, batch));
-              store.commit(batch, at);
-              stateMachine.applied(at);
-            });
+        .forEach(entry -> {
+          AppliedPosition at =
+              new AppliedPosition(1, store.applied().index() + 1, entry.getStampMillis());
+          Batch batch = store.begin();
+          results.addAll(stateMachine.apply(entry.build(), at, batch));
+          store.commit(batch, at);
+          stateMachine.applied(at);
+        });
     assertThat(results.getLast())
         .as("a repeat")
         .isEqualTo(new ApplyResult.Accepted(store.applied().index(), 2));

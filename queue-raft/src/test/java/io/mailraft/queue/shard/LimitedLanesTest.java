@@ -131,13 +131,12 @@ final class LimitedLanesTest {
     assertThat(selected).hasSize(count);
     held.getOrDefault(node, new ArrayList<>()).removeAll(selected);
     Outcomes.Builder outcomes = Outcomes.newBuilder().setNode(node).setEpoch(node);
-    selected.forEach(
-        ref ->
-            outcomes.addOutcomes(
-                Outcome.newBuilder()
-                    .setId(ref.getId())
-                    .setSeq(ref.getSeq())
-                    .setKind(OutcomeKind.DELIVERED)));
+    selected.forEach(ref ->
+        outcomes.addOutcomes(
+            Outcome.newBuilder()
+                .setId(ref.getId())
+                .setSeq(ref.getSeq())
+                .setKind(OutcomeKind.DELIVERED)));
     apply(Record.newBuilder().setOutcomes(outcomes));
   }
 

@@ -45,11 +45,10 @@ final class ShardInvariants {
   private static void i2_eachClaimHasALiveLease(ShardStateMachine stateMachine) {
     stateMachine
         .claims()
-        .forEach(
-            (delivery, owner) ->
-                assertThat(stateMachine.fences())
-                    .as("I2: lease of the owner of %s", delivery)
-                    .containsEntry(owner.node(), new ShardStateMachine.Fence(owner.epoch(), true)));
+        .forEach((delivery, owner) ->
+            assertThat(stateMachine.fences())
+                .as("I2: lease of the owner of %s", delivery)
+                .containsEntry(owner.node(), new ShardStateMachine.Fence(owner.epoch(), true)));
   }
 
   private static void operationsWaitForClaimsOnly(ReadView view, ShardStateMachine stateMachine) {
@@ -145,13 +144,12 @@ final class ShardInvariants {
           open.merge(ShardKeys.lastDelivery(key).message(), isOpen ? 1 : 0, Integer::sum);
           return true;
         });
-    open.forEach(
-        (id, count) -> {
-          boolean message = view.get(ShardKeys.MESSAGE, ShardKeys.message(id)).isPresent();
-          boolean ended = view.get(ShardKeys.ENDED_MESSAGE, ShardKeys.message(id)).isPresent();
-          assertThat(message).as("I2: %s has %d open items", id, count).isEqualTo(count > 0);
-          assertThat(ended).as("I2: %s has %d open items", id, count).isEqualTo(count == 0);
-        });
+    open.forEach((id, count) -> {
+      boolean message = view.get(ShardKeys.MESSAGE, ShardKeys.message(id)).isPresent();
+      boolean ended = view.get(ShardKeys.ENDED_MESSAGE, ShardKeys.message(id)).isPresent();
+      assertThat(message).as("I2: %s has %d open items", id, count).isEqualTo(count > 0);
+      assertThat(ended).as("I2: %s has %d open items", id, count).isEqualTo(count == 0);
+    });
   }
 
   /**
@@ -171,18 +169,16 @@ final class ShardInvariants {
           open.merge(id, 1, Integer::sum);
           NotificationTable.parse(id, value)
               .getSeqsList()
-              .forEach(
-                  seq ->
-                      assertThat(deliveries.add(ref.getKind() + " " + id + " " + seq))
-                          .as("I2: delivery %d of %s is in one notification", seq, id)
-                          .isTrue());
+              .forEach(seq ->
+                  assertThat(deliveries.add(ref.getKind() + " " + id + " " + seq))
+                      .as("I2: delivery %d of %s is in one notification", seq, id)
+                      .isTrue());
           return true;
         });
-    open.forEach(
-        (id, count) ->
-            assertThat(NotificationTable.find(id, view).getOpen())
-                .as("I2: open notifications of %s", id)
-                .isEqualTo(count));
+    open.forEach((id, count) ->
+        assertThat(NotificationTable.find(id, view).getOpen())
+            .as("I2: open notifications of %s", id)
+            .isEqualTo(count));
     return open;
   }
 

@@ -250,12 +250,11 @@ class ShardLeaderTest {
     }
     assertThat(group.rows(ShardKeys.ENDED_MESSAGE)).isEqualTo(messages);
     leader.start();
-    await(
-        () ->
-            group.rows(ShardKeys.ENDED_MESSAGE)
-                    + group.rows(ShardKeys.TIMELINE_EXPIRY)
-                    + group.rows(ShardKeys.DELIVERY)
-                == 0);
+    await(() ->
+        group.rows(ShardKeys.ENDED_MESSAGE)
+                + group.rows(ShardKeys.TIMELINE_EXPIRY)
+                + group.rows(ShardKeys.DELIVERY)
+            == 0);
   }
 
   @Test
@@ -275,9 +274,8 @@ class ShardLeaderTest {
     assertThat(group.rows(ShardKeys.IDEMPOTENCY_KEY)).isOne();
     assertThat(HistoryRetention.KEYS_REMEMBERED).isEqualTo(Duration.ofHours(24));
     leader.start();
-    await(
-        () ->
-            group.rows(ShardKeys.IDEMPOTENCY_KEY) + group.rows(ShardKeys.IDEMPOTENCY_EXPIRY) == 0);
+    await(() ->
+        group.rows(ShardKeys.IDEMPOTENCY_KEY) + group.rows(ShardKeys.IDEMPOTENCY_EXPIRY) == 0);
   }
 
   @Test
@@ -334,12 +332,11 @@ class ShardLeaderTest {
     leader.start();
     Thread applying =
         Thread.ofVirtual()
-            .start(
-                () ->
-                    stateMachine.apply(
-                        io.mailraft.api.log.Entry.getDefaultInstance(),
-                        new io.mailraft.queue.store.AppliedPosition(1, 1, 1),
-                        new io.mailraft.queue.store.MemoryStore(ShardKeys.ALL).begin()));
+            .start(() ->
+                stateMachine.apply(
+                    io.mailraft.api.log.Entry.getDefaultInstance(),
+                    new io.mailraft.queue.store.AppliedPosition(1, 1, 1),
+                    new io.mailraft.queue.store.MemoryStore(ShardKeys.ALL).begin()));
     assertThat(applying.join(Duration.ofSeconds(60))).isTrue();
     Thread stopping = Thread.ofVirtual().start(leader::close);
     assertThat(stopping.join(Duration.ofSeconds(60))).as("stopped").isTrue();

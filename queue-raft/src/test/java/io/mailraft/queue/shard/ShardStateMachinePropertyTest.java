@@ -85,13 +85,12 @@ class ShardStateMachinePropertyTest {
       Entry entry = random.entry();
       entry
           .getRecordsList()
-          .forEach(
-              record ->
-                  entries.add(
-                      Entry.newBuilder()
-                          .setStampMillis(entry.getStampMillis())
-                          .addRecords(record)
-                          .build()));
+          .forEach(record ->
+              entries.add(
+                  Entry.newBuilder()
+                      .setStampMillis(entry.getStampMillis())
+                      .addRecords(record)
+                      .build()));
     }
     return entries;
   }
@@ -122,26 +121,24 @@ class ShardStateMachinePropertyTest {
       Map<Integer, Fence> fences,
       Record record,
       ShardStateMachine after) {
-    fences.forEach(
-        (node, before) -> {
-          Fence now = requireNonNull(after.fences().get(node));
-          assertThat(now.epoch())
-              .isGreaterThanOrEqualTo(before.epoch() + (now.live() && !before.live() ? 1 : 0));
-        });
-    claims.forEach(
-        (delivery, owner) -> {
-          Outcomes outcomes = record.getOutcomes();
-          boolean mayEnd =
-              !requireNonNull(after.fences().get(owner.node())).equals(fences.get(owner.node()))
-                  || (outcomes.getNode() == owner.node() && outcomes.getEpoch() == owner.epoch())
-                  || (record.getReturnClaims().getNode() == owner.node()
-                      && record.getReturnClaims().getEpoch() == owner.epoch())
-                  || outcomes.getOutcomesList().stream()
-                      .anyMatch(outcome -> outcome.getKind() == OutcomeKind.DELIVERED);
-          if (!mayEnd) {
-            assertThat(after.claims()).containsEntry(delivery, owner);
-          }
-        });
+    fences.forEach((node, before) -> {
+      Fence now = requireNonNull(after.fences().get(node));
+      assertThat(now.epoch())
+          .isGreaterThanOrEqualTo(before.epoch() + (now.live() && !before.live() ? 1 : 0));
+    });
+    claims.forEach((delivery, owner) -> {
+      Outcomes outcomes = record.getOutcomes();
+      boolean mayEnd =
+          !requireNonNull(after.fences().get(owner.node())).equals(fences.get(owner.node()))
+              || (outcomes.getNode() == owner.node() && outcomes.getEpoch() == owner.epoch())
+              || (record.getReturnClaims().getNode() == owner.node()
+                  && record.getReturnClaims().getEpoch() == owner.epoch())
+              || outcomes.getOutcomesList().stream()
+                  .anyMatch(outcome -> outcome.getKind() == OutcomeKind.DELIVERED);
+      if (!mayEnd) {
+        assertThat(after.claims()).containsEntry(delivery, owner);
+      }
+    });
   }
 
   @Test
@@ -315,13 +312,12 @@ class ShardStateMachinePropertyTest {
     public Optional<byte[]> get(Table table, byte[] key) {
       return batch
           .get(table, key)
-          .or(
-              () ->
-                  table.equals(ShardKeys.READY)
-                      ? batch
-                          .get(ShardKeys.CLAIM, ShardKeys.delivery(ShardKeys.lastDelivery(key)))
-                          .map(claim -> ShardKeys.NONE)
-                      : Optional.empty());
+          .or(() ->
+              table.equals(ShardKeys.READY)
+                  ? batch
+                      .get(ShardKeys.CLAIM, ShardKeys.delivery(ShardKeys.lastDelivery(key)))
+                      .map(claim -> ShardKeys.NONE)
+                  : Optional.empty());
     }
 
     @Override

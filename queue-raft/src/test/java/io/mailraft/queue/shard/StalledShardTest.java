@@ -71,19 +71,18 @@ class StalledShardTest {
     CountDownLatch within = new CountDownLatch(1);
     Thread applying =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  AppliedPosition at = new AppliedPosition(1, 1, 1);
-                  stateMachine.apply(
-                      Entry.getDefaultInstance(), at, new MemoryStore(ShardKeys.ALL).begin());
-                  within.countDown();
-                  try {
-                    resume.await();
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                  }
-                  stateMachine.applied(at);
-                });
+            .start(() -> {
+              AppliedPosition at = new AppliedPosition(1, 1, 1);
+              stateMachine.apply(
+                  Entry.getDefaultInstance(), at, new MemoryStore(ShardKeys.ALL).begin());
+              within.countDown();
+              try {
+                resume.await();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              }
+              stateMachine.applied(at);
+            });
     assertThat(within.await(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS)).isTrue();
     return applying;
   }

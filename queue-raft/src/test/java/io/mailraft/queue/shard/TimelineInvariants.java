@@ -98,19 +98,18 @@ final class TimelineInvariants {
     timelines.remove(MessageId.CLUSTER);
     assertThat(now.keySet()).as("messages of events").containsAll(timelines.keySet());
     List<String> partlyRemoved = new ArrayList<>();
-    now.forEach(
-        (id, message) -> {
-          List<StoredEvent> events = timelines.getOrDefault(id, List.of());
-          assertThat(events)
-              .isSortedAccordingTo((a, b) -> Long.compare(a.getStampMillis(), b.getStampMillis()));
-          if (message.getEndedMillis() > 0 && events.size() < eventsOnce(view, id, message)) {
-            partlyRemoved.add(TimelineTable.account(message));
-            return;
-          }
-          for (int seq = 1; seq <= message.getRecipients(); seq++) {
-            checkDelivery(view, new DeliveryId(id, seq), events);
-          }
-        });
+    now.forEach((id, message) -> {
+      List<StoredEvent> events = timelines.getOrDefault(id, List.of());
+      assertThat(events)
+          .isSortedAccordingTo((a, b) -> Long.compare(a.getStampMillis(), b.getStampMillis()));
+      if (message.getEndedMillis() > 0 && events.size() < eventsOnce(view, id, message)) {
+        partlyRemoved.add(TimelineTable.account(message));
+        return;
+      }
+      for (int seq = 1; seq <= message.getRecipients(); seq++) {
+        checkDelivery(view, new DeliveryId(id, seq), events);
+      }
+    });
     // A timeline is removed from its oldest event on, perhaps by several records.
     assertThat(partlyRemoved)
         .as("accounts of the messages whose timeline is partly removed")
@@ -193,15 +192,14 @@ final class TimelineInvariants {
   private static void searchFindsWhatIsKeptAndNothingElse(
       ReadView view, Map<MessageId, StoredMessage> now) {
     TreeSet<String> wanted = new TreeSet<>();
-    now.forEach(
-        (id, message) -> {
-          List<StoredDelivery> deliveries = new ArrayList<>();
-          for (int seq = 1; seq <= message.getRecipients(); seq++) {
-            deliveries.add(DeliveryTable.find(new DeliveryId(id, seq), view).orElseThrow());
-          }
-          SearchRow.keys(id, message, deliveries)
-              .forEach(key -> wanted.add(HexFormat.of().formatHex(key)));
-        });
+    now.forEach((id, message) -> {
+      List<StoredDelivery> deliveries = new ArrayList<>();
+      for (int seq = 1; seq <= message.getRecipients(); seq++) {
+        deliveries.add(DeliveryTable.find(new DeliveryId(id, seq), view).orElseThrow());
+      }
+      SearchRow.keys(id, message, deliveries)
+          .forEach(key -> wanted.add(HexFormat.of().formatHex(key)));
+    });
     TreeSet<String> found = new TreeSet<>();
     view.scan(
         ShardKeys.SEARCH_INDEX,
@@ -236,27 +234,26 @@ final class TimelineInvariants {
           }
           return true;
         });
-    now.forEach(
-        (id, message) -> {
-          TreeSet<String> places = named.getOrDefault(id, new TreeSet<>());
-          if (message.getIndex() >= start) {
-            assertThat(places)
-                .as("acceptance of %s", id)
-                .contains(new EventPosition(message.getIndex(), message.getOrdinal()).toString());
-          }
-          view.scan(
-              ShardKeys.EVENT,
-              ShardKeys.eventFirst(id),
-              ShardKeys.eventEnd(id),
-              (key, value) -> {
-                EventPosition position =
-                    new EventPosition(ShardKeys.eventIndex(key), ShardKeys.eventOrdinal(key));
-                if (position.index() >= start) {
-                  assertThat(places).as("event of %s", id).contains(position.toString());
-                }
-                return true;
-              });
-        });
+    now.forEach((id, message) -> {
+      TreeSet<String> places = named.getOrDefault(id, new TreeSet<>());
+      if (message.getIndex() >= start) {
+        assertThat(places)
+            .as("acceptance of %s", id)
+            .contains(new EventPosition(message.getIndex(), message.getOrdinal()).toString());
+      }
+      view.scan(
+          ShardKeys.EVENT,
+          ShardKeys.eventFirst(id),
+          ShardKeys.eventEnd(id),
+          (key, value) -> {
+            EventPosition position =
+                new EventPosition(ShardKeys.eventIndex(key), ShardKeys.eventOrdinal(key));
+            if (position.index() >= start) {
+              assertThat(places).as("event of %s", id).contains(position.toString());
+            }
+            return true;
+          });
+    });
   }
 
   private static void bytesAreExact(ReadView view) {

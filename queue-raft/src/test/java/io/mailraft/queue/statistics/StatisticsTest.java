@@ -126,13 +126,12 @@ class StatisticsTest {
       for (int i = 0; i < 2; i++) {
         StatisticsCollector collector = LoneQueue.newStatisticsCollector(queue);
         collectors.add(
-            threads.submit(
-                () -> {
-                  while (submitting.get()) {
-                    collector.collectIfLeading();
-                  }
-                  return null;
-                }));
+            threads.submit(() -> {
+              while (submitting.get()) {
+                collector.collectIfLeading();
+              }
+              return null;
+            }));
       }
       try {
         for (int i = 0; i < messages; i++) {

@@ -142,21 +142,20 @@ class RocksStoreTest extends StoreContract {
     CountDownLatch reading = new CountDownLatch(4);
     List<Callable<Long>> readers = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
-      readers.add(
-          () -> {
-            long reads = 0;
-            try {
-              while (true) {
-                assertThat(get(store(), ANY, "k")).contains("1");
-                assertThat(rows(store(), ANY)).containsExactly("k=1");
-                if (reads++ == 100) {
-                  reading.countDown();
-                }
-              }
-            } catch (StoreException e) {
-              return reads;
+      readers.add(() -> {
+        long reads = 0;
+        try {
+          while (true) {
+            assertThat(get(store(), ANY, "k")).contains("1");
+            assertThat(rows(store(), ANY)).containsExactly("k=1");
+            if (reads++ == 100) {
+              reading.countDown();
             }
-          });
+          }
+        } catch (StoreException e) {
+          return reads;
+        }
+      });
     }
     try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
       List<Future<Long>> results = readers.stream().map(threads::submit).toList();
@@ -174,21 +173,20 @@ class RocksStoreTest extends StoreContract {
     put(ANY, "k2", "2");
     Thread closer = Thread.ofPlatform().unstarted(store()::close);
     List<String> seen = new ArrayList<>();
-    assertThatThrownBy(
-            () ->
-                store()
-                    .scan(
-                        ANY,
-                        bytes("k"),
-                        bytes("l"),
-                        (key, value) -> {
-                          seen.add(new String(key, UTF_8));
-                          closer.start();
-                          while (closer.getState() != Thread.State.WAITING) {
-                            Thread.onSpinWait();
-                          }
-                          return true;
-                        }))
+    assertThatThrownBy(() ->
+            store()
+                .scan(
+                    ANY,
+                    bytes("k"),
+                    bytes("l"),
+                    (key, value) -> {
+                      seen.add(new String(key, UTF_8));
+                      closer.start();
+                      while (closer.getState() != Thread.State.WAITING) {
+                        Thread.onSpinWait();
+                      }
+                      return true;
+                    }))
         .isInstanceOf(StoreClosedException.class);
     closer.join();
     assertThat(seen).containsExactly("k1");
@@ -312,14 +310,13 @@ class RocksStoreTest extends StoreContract {
     store.flush();
     Thread compaction =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try {
-                    store.compactTombstones();
-                  } catch (StoreClosedException e) {
-                    assertThat(e).hasMessageContaining("closed");
-                  }
-                });
+            .start(() -> {
+              try {
+                store.compactTombstones();
+              } catch (StoreClosedException e) {
+                assertThat(e).hasMessageContaining("closed");
+              }
+            });
     store.close();
     compaction.join();
     assertThatThrownBy(store::compactTombstones).isInstanceOf(StoreClosedException.class);

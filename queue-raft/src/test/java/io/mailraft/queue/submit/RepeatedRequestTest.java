@@ -211,26 +211,25 @@ class RepeatedRequestTest {
       for (int client = 0; client < 8; client++) {
         int number = client;
         results.add(
-            clients.submit(
-                () -> {
-                  MessageId last = new MessageId(0, 0);
-                  for (int i = 0; i < 15; i++) {
-                    RequestKey key = key(number + " " + i, 0);
-                    Set<MessageId> answers = new HashSet<>();
-                    try {
-                      answers.add(submit(lost, key, 100 + i));
-                    } catch (QueueException e) {
-                      assertThat(e.reason()).isIn(Reason.STOPPING, Reason.NO_MAJORITY);
-                    }
-                    done.incrementAndGet();
-                    for (String node : rest) {
-                      answers.add(submit(cluster.queue(node), key, 100 + i));
-                    }
-                    assertThat(answers).hasSize(1);
-                    last = answers.iterator().next();
-                  }
-                  return last;
-                }));
+            clients.submit(() -> {
+              MessageId last = new MessageId(0, 0);
+              for (int i = 0; i < 15; i++) {
+                RequestKey key = key(number + " " + i, 0);
+                Set<MessageId> answers = new HashSet<>();
+                try {
+                  answers.add(submit(lost, key, 100 + i));
+                } catch (QueueException e) {
+                  assertThat(e.reason()).isIn(Reason.STOPPING, Reason.NO_MAJORITY);
+                }
+                done.incrementAndGet();
+                for (String node : rest) {
+                  answers.add(submit(cluster.queue(node), key, 100 + i));
+                }
+                assertThat(answers).hasSize(1);
+                last = answers.iterator().next();
+              }
+              return last;
+            }));
       }
       await("some requests", () -> done.get() > 30);
       cluster.stop(leader);

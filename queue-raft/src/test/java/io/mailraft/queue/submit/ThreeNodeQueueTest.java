@@ -74,18 +74,16 @@ class ThreeNodeQueueTest {
         }
       }
       cluster.awaitEmpty();
-      sent.forEach(
-          (id, body) -> {
-            assertThat(cluster.deliveredTimes(id, 1)).isEqualTo(1);
-            assertThat(cluster.running())
-                .anyMatch(
-                    node ->
-                        cluster
-                            .sink(node)
-                            .content(id)
-                            .filter(content -> java.util.Arrays.equals(content, body))
-                            .isPresent());
-          });
+      sent.forEach((id, body) -> {
+        assertThat(cluster.deliveredTimes(id, 1)).isEqualTo(1);
+        assertThat(cluster.running())
+            .anyMatch(node ->
+                cluster
+                    .sink(node)
+                    .content(id)
+                    .filter(content -> java.util.Arrays.equals(content, body))
+                    .isPresent());
+      });
       assertThat(cluster.delivered()).isEqualTo(9 * 2 + 50);
       agree(any.health().verifyState(CHECKSUM_TIMEOUT));
     }
@@ -94,11 +92,10 @@ class ThreeNodeQueueTest {
   private static void agree(List<ReplicaChecksum> sums) {
     assertThat(sums).allSatisfy(sum -> assertThat(sum.error()).isEmpty());
     Map<String, Set<String>> digests = new LinkedHashMap<>();
-    sums.forEach(
-        sum ->
-            digests
-                .computeIfAbsent(sum.group(), _ -> new HashSet<>())
-                .add(sum.index() + " " + sum.digest()));
+    sums.forEach(sum ->
+        digests
+            .computeIfAbsent(sum.group(), _ -> new HashSet<>())
+            .add(sum.index() + " " + sum.digest()));
     assertThat(digests.values()).allSatisfy(digest -> assertThat(digest).hasSize(1));
   }
 
@@ -165,15 +162,14 @@ class ThreeNodeQueueTest {
           Queue queue = cluster.queue(rest.get(client % 2));
           int bytes = client == 0 ? 2 * Chunk.BYTES_MAX : 500;
           all.add(
-              clients.submit(
-                  () -> {
-                    List<MessageId> ids = new ArrayList<>();
-                    while (ids.size() < 30) {
-                      ids.add(submit(queue, body(bytes), 1));
-                      done.incrementAndGet();
-                    }
-                    return ids;
-                  }));
+              clients.submit(() -> {
+                List<MessageId> ids = new ArrayList<>();
+                while (ids.size() < 30) {
+                  ids.add(submit(queue, body(bytes), 1));
+                  done.incrementAndGet();
+                }
+                return ids;
+              }));
         }
         await("some submissions", () -> done.get() > 40);
         cluster.stop(leader);

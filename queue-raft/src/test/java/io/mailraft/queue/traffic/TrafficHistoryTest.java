@@ -56,14 +56,13 @@ class TrafficHistoryTest {
     long now = START + TimeUnit.SECONDS.toMillis(90);
     assertThat(history.hosts(START, now))
         .singleElement()
-        .satisfies(
-            host -> {
-              assertThat(host.delivered()).as("1 and half of the minute before").isEqualTo(2);
-              assertThat(host.categories())
-                  .containsExactlyEntriesOf(Map.of(ReplyCategory.MAILBOX_FULL, 1L));
-              assertThat(host.lastRefusal()).isEqualTo("452 full");
-              assertThat(host.sources()).containsExactly("192.0.2.9");
-            });
+        .satisfies(host -> {
+          assertThat(host.delivered()).as("1 and half of the minute before").isEqualTo(2);
+          assertThat(host.categories())
+              .containsExactlyEntriesOf(Map.of(ReplyCategory.MAILBOX_FULL, 1L));
+          assertThat(host.lastRefusal()).isEqualTo("452 full");
+          assertThat(host.sources()).containsExactly("192.0.2.9");
+        });
   }
 
   @Test

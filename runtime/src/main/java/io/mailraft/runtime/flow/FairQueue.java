@@ -319,16 +319,15 @@ public final class FairQueue<T> {
   }
 
   private void count(Level<T> level, Optional<Line<T>> sender, int sends) {
-    sender.ifPresent(
-        line -> {
-          level.turns.remove(line);
-          level.time += Math.max(0, line.time - level.time);
-          line.time = level.time + sends * (SEND_TIME / line.weight);
-          line.order = ++lastOrder;
-          level.earlyTurns = line.early ? level.earlyTurns : Math.max(0, level.earlyTurns - 1);
-          line.early = false;
-          level.turns.add(line);
-        });
+    sender.ifPresent(line -> {
+      level.turns.remove(line);
+      level.time += Math.max(0, line.time - level.time);
+      line.time = level.time + sends * (SEND_TIME / line.weight);
+      line.order = ++lastOrder;
+      level.earlyTurns = line.early ? level.earlyTurns : Math.max(0, level.earlyTurns - 1);
+      line.early = false;
+      level.turns.add(line);
+    });
     boolean higherWaits = false;
     for (Level<T> other : levels.values()) {
       if (other == level) {

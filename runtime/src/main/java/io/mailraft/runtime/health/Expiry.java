@@ -61,18 +61,17 @@ public record Expiry(
                 ofNeeded(subject, chain.stream().limit(NEEDED_IN_CHAIN).toList(), effect, remedy)),
             chain.stream()
                 .skip(NEEDED_IN_CHAIN)
-                .map(
-                    issuer ->
-                        new Expiry(
-                            Kind.CERTIFICATE,
-                            Severity.WARNING,
-                            true,
-                            subject + ": its issuer " + issuer.getSubjectX500Principal(),
-                            issuer.getNotBefore().toInstant(),
-                            issuer.getNotAfter().toInstant(),
-                            "connections fail if the other side needs this issuer to verify the chain",
-                            "remove it from the chain if it is a cross-certificate; otherwise "
-                                + remedy)))
+                .map(issuer ->
+                    new Expiry(
+                        Kind.CERTIFICATE,
+                        Severity.WARNING,
+                        true,
+                        subject + ": its issuer " + issuer.getSubjectX500Principal(),
+                        issuer.getNotBefore().toInstant(),
+                        issuer.getNotAfter().toInstant(),
+                        "connections fail if the other side needs this issuer to verify the chain",
+                        "remove it from the chain if it is a cross-certificate; otherwise "
+                            + remedy)))
         .toList();
   }
 
@@ -105,25 +104,23 @@ public record Expiry(
     authorities.stream()
         .map(X509Certificate.class::cast)
         .sorted(Comparator.comparing(each -> each.getNotAfter().toInstant()))
-        .forEach(
-            each ->
-                byName.put(
-                    authorities.size() > AUTHORITIES_MAX
-                        ? "The last authority"
-                        : "The authority " + each.getSubjectX500Principal(),
-                    each));
+        .forEach(each ->
+            byName.put(
+                authorities.size() > AUTHORITIES_MAX
+                    ? "The last authority"
+                    : "The authority " + each.getSubjectX500Principal(),
+                each));
     return byName.entrySet().stream()
-        .map(
-            named ->
-                new Expiry(
-                    Kind.CERTIFICATE,
-                    Severity.WARNING,
-                    true,
-                    named.getKey() + " in " + file,
-                    named.getValue().getNotBefore().toInstant(),
-                    named.getValue().getNotAfter().toInstant(),
-                    "connections fail if their certificates come from a successor that the file lacks",
-                    "add its successor to the file, and remove it when no certificate needs it"))
+        .map(named ->
+            new Expiry(
+                Kind.CERTIFICATE,
+                Severity.WARNING,
+                true,
+                named.getKey() + " in " + file,
+                named.getValue().getNotBefore().toInstant(),
+                named.getValue().getNotAfter().toInstant(),
+                "connections fail if their certificates come from a successor that the file lacks",
+                "add its successor to the file, and remove it when no certificate needs it"))
         .toList();
   }
 

@@ -23,11 +23,10 @@ public final class RunawayThreads {
     int added = COUNT.incrementAndGet() < THREADS_MAX ? 1 : 0;
     resize(pool, added);
     var _ =
-        end.thenRun(
-            () -> {
-              resize(pool, -added);
-              COUNT.decrementAndGet();
-            });
+        end.thenRun(() -> {
+          resize(pool, -added);
+          COUNT.decrementAndGet();
+        });
   }
 
   private static synchronized void resize(ThreadPoolExecutor pool, int change) {

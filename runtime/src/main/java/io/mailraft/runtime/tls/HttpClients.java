@@ -66,11 +66,10 @@ public final class HttpClients {
         client.sendAsync(request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), bodyBytesMax));
     return sent.copy()
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .whenComplete(
-            (_, failure) -> {
-              if (failure != null) {
-                sent.cancel(true);
-              }
-            });
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            sent.cancel(true);
+          }
+        });
   }
 }

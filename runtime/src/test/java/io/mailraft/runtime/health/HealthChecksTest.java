@@ -165,12 +165,11 @@ class HealthChecksTest {
     }
     assertThat(checks.problems())
         .singleElement()
-        .satisfies(
-            problem -> {
-              assertThat(problem.severity()).isEqualTo(Severity.WARNING);
-              assertThat(problem.text()).contains("dns-records");
-              assertThat(problem.cause()).contains("damaged entry");
-            });
+        .satisfies(problem -> {
+          assertThat(problem.severity()).isEqualTo(Severity.WARNING);
+          assertThat(problem.text()).contains("dns-records");
+          assertThat(problem.cause()).contains("damaged entry");
+        });
     checks.runDue();
     assertThat(checks.problems()).isEmpty();
   }

@@ -44,14 +44,13 @@ final class ComputePoolTest {
     CountDownLatch started = new CountDownLatch(carriers);
     for (int i = 0; i < carriers; i++) {
       var _ =
-          onVirtualThread(
-              () ->
-                  pool.run(
-                      "loop",
-                      () -> {
-                        started.countDown();
-                        return spin();
-                      }));
+          onVirtualThread(() ->
+              pool.run(
+                  "loop",
+                  () -> {
+                    started.countDown();
+                    return spin();
+                  }));
     }
     assertThat(started.await(WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
 
@@ -95,13 +94,12 @@ final class ComputePoolTest {
     IOException failure = new IOException("invalid");
 
     Future<Object> failed =
-        onVirtualThread(
-            () ->
-                ComputePool.SHARED.run(
-                    "failure",
-                    () -> {
-                      throw failure;
-                    }));
+        onVirtualThread(() ->
+            ComputePool.SHARED.run(
+                "failure",
+                () -> {
+                  throw failure;
+                }));
 
     assertThatThrownBy(() -> failed.get(WAIT_SECONDS, TimeUnit.SECONDS)).cause().isSameAs(failure);
   }

@@ -108,11 +108,10 @@ final class PeriodicTasksTest {
     awaitRuns(20);
     assertThat(warnings("buggy"))
         .singleElement()
-        .satisfies(
-            event -> {
-              assertThat(event.getLevel()).isEqualTo(Level.ERROR);
-              assertThat(event.getThrowableProxy().getMessage()).isEqualTo("sample");
-            });
+        .satisfies(event -> {
+          assertThat(event.getLevel()).isEqualTo(Level.ERROR);
+          assertThat(event.getThrowableProxy().getMessage()).isEqualTo("sample");
+        });
     errors.assertNone();
   }
 

@@ -232,16 +232,14 @@ public final class AccountStore {
 
   void edit(String name, Edit edit) throws AccountException, QueueException {
     // Also writes an unchanged value, because the replica of this node can be behind.
-    entries.commit(
-        () -> {
-          Optional<Row<StoredAccount>> row = row(name);
-          StoredAccount next = edit.apply(row.map(Row::value));
-          if (next.getSerializedSize() > KeyValueStore.VALUE_MAX) {
-            throw invalid("the account has too many limits and keys");
-          }
-          return List.of(
-              ClusterAccounts.NAMESPACE.put(name, next, row.map(Row::revision).orElse(0L)));
-        });
+    entries.commit(() -> {
+      Optional<Row<StoredAccount>> row = row(name);
+      StoredAccount next = edit.apply(row.map(Row::value));
+      if (next.getSerializedSize() > KeyValueStore.VALUE_MAX) {
+        throw invalid("the account has too many limits and keys");
+      }
+      return List.of(ClusterAccounts.NAMESPACE.put(name, next, row.map(Row::revision).orElse(0L)));
+    });
     accounts.awaitCurrent();
   }
 
@@ -423,13 +421,12 @@ public final class AccountStore {
    * @throws QueueException if the result is unknown after a timeout
    */
   public void remove(String name) throws AccountException, QueueException {
-    entries.commit(
-        () -> {
-          List<EntryChange> changes = new ArrayList<>();
-          changes.add(row(name).orElseThrow(() -> unknown(name)).deletion());
-          entries.get(USE, name).ifPresent(use -> changes.add(use.deletion()));
-          return changes;
-        });
+    entries.commit(() -> {
+      List<EntryChange> changes = new ArrayList<>();
+      changes.add(row(name).orElseThrow(() -> unknown(name)).deletion());
+      entries.get(USE, name).ifPresent(use -> changes.add(use.deletion()));
+      return changes;
+    });
     accounts.awaitCurrent();
   }
 
@@ -632,19 +629,18 @@ public final class AccountStore {
   }
 
   private int add(Map<String, StoredAccount> batch, List<String> existing) throws QueueException {
-    entries.commit(
-        () -> {
-          List<EntryChange> changes = new ArrayList<>(batch.size());
-          for (String name : List.copyOf(batch.keySet())) {
-            if (row(name).isPresent()) {
-              batch.remove(name);
-              existing.add(name);
-            }
-          }
-          batch.forEach(
-              (name, account) -> changes.add(ClusterAccounts.NAMESPACE.put(name, account, 0)));
-          return changes;
-        });
+    entries.commit(() -> {
+      List<EntryChange> changes = new ArrayList<>(batch.size());
+      for (String name : List.copyOf(batch.keySet())) {
+        if (row(name).isPresent()) {
+          batch.remove(name);
+          existing.add(name);
+        }
+      }
+      batch.forEach(
+          (name, account) -> changes.add(ClusterAccounts.NAMESPACE.put(name, account, 0)));
+      return changes;
+    });
     return batch.size();
   }
 }

@@ -212,11 +212,10 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
   Stream<String> expiring() {
     return current.stream()
         .flatMap(accounts -> accounts.byName().values().stream())
-        .flatMap(
-            each ->
-                Stream.concat(
-                    Stream.of(each.account()),
-                    each.keys().values().stream().map(ClusterAccount.Key::account)))
+        .flatMap(each ->
+            Stream.concat(
+                Stream.of(each.account()),
+                each.keys().values().stream().map(ClusterAccount.Key::account)))
         .filter(account -> account.limits().untilMillis() != 0)
         .map(Account::name)
         .distinct();

@@ -66,11 +66,11 @@ public record GeneratedCredentials(
 
   private String textForReading() {
     return """
-        HTTP Basic   %s:%s
-        HTTP Bearer  %s
+    HTTP Basic   %s:%s
+    HTTP Bearer  %s
 
-        curl -H %s %s/v1/admin/status
-        """
+    curl -H %s %s/v1/admin/status
+    """
         .formatted(name, key, key, quoted("Authorization: Bearer " + key), url(config));
   }
 
@@ -81,15 +81,15 @@ public record GeneratedCredentials(
     String message =
         " --json '{\"from\": \"" + from + "\", \"to\": \"b@example.com\", \"text\": \"test\"}' ";
     return """
-        SMTP AUTH    name      %1$s
-                     password  %2$s
-        HTTP Basic   %1$s:%2$s
-        HTTP Bearer  %2$s
+    SMTP AUTH    name      %1$s
+                 password  %2$s
+    HTTP Basic   %1$s:%2$s
+    HTTP Bearer  %2$s
 
-        swaks --server %3$s%4$s --auth PLAIN --auth-user %5$s --auth-password %2$s --from %10$s --to b@example.com
-        curl -u %6$s%7$s%8$s
-        curl -H %9$s%7$s%8$s
-        """
+    swaks --server %3$s%4$s --auth PLAIN --auth-user %5$s --auth-password %2$s --from %10$s --to b@example.com
+    curl -u %6$s%7$s%8$s
+    curl -H %9$s%7$s%8$s
+    """
         .formatted(
             name,
             key,

@@ -84,13 +84,12 @@ public final class AcmeOrders {
     return cluster
         .settings()
         .flatMap(ClusterDocumentSettings::acme)
-        .map(
-            settings ->
-                new View(
-                    settings,
-                    store.progress(settings),
-                    usableCertificate(),
-                    cluster.clusterClock().instant()));
+        .map(settings ->
+            new View(
+                settings,
+                store.progress(settings),
+                usableCertificate(),
+                cluster.clusterClock().instant()));
   }
 
   private Optional<Issued> usableCertificate() {
@@ -171,13 +170,12 @@ public final class AcmeOrders {
   /** Returns the progress; empty if the cluster document has no section {@code acme}. */
   public Optional<AcmeInfo> info() {
     return view()
-        .map(
-            view ->
-                AcmeInfo.newBuilder()
-                    .setOrdering(view.isOrdering())
-                    .setError(view.state().getError())
-                    .setNextAttemptMillis(view.nextAttempt().toEpochMilli())
-                    .build());
+        .map(view ->
+            AcmeInfo.newBuilder()
+                .setOrdering(view.isOrdering())
+                .setError(view.state().getError())
+                .setNextAttemptMillis(view.nextAttempt().toEpochMilli())
+                .build());
   }
 
   /** Adds a problem if the last attempt has failed. */

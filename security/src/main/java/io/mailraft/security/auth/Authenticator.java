@@ -220,19 +220,17 @@ public final class Authenticator implements AutoCloseable {
     CompletableFuture<AuthResult> result =
         results.get(digest, (_, _) -> check(credentials, client, transport, login));
     return result
-        .whenComplete(
-            (found, failure) -> {
-              if (!(found instanceof AuthResult.Accepted)) {
-                results.asMap().remove(digest, result);
-              }
-            })
-        .thenCompose(
-            found -> {
-              AuthResult answer = limited(login.answer(found), client);
-              return answer instanceof AuthResult.Throttled
-                  ? delayed(answer, beginNanos)
-                  : CompletableFuture.completedFuture(answer);
-            });
+        .whenComplete((found, failure) -> {
+          if (!(found instanceof AuthResult.Accepted)) {
+            results.asMap().remove(digest, result);
+          }
+        })
+        .thenCompose(found -> {
+          AuthResult answer = limited(login.answer(found), client);
+          return answer instanceof AuthResult.Throttled
+              ? delayed(answer, beginNanos)
+              : CompletableFuture.completedFuture(answer);
+        });
   }
 
   /**
@@ -263,15 +261,14 @@ public final class Authenticator implements AutoCloseable {
    */
   private Account withLimitsOfName(Account login) {
     return known(login.name())
-        .map(
-            known ->
-                new Account(
-                    known.account().id(),
-                    login.name(),
-                    false,
-                    Sets.intersection(known.account().rights(), login.rights()),
-                    known.account().limits().with(login.limits()),
-                    hookCredential(known)))
+        .map(known ->
+            new Account(
+                known.account().id(),
+                login.name(),
+                false,
+                Sets.intersection(known.account().rights(), login.rights()),
+                known.account().limits().with(login.limits()),
+                hookCredential(known)))
         .orElse(login);
   }
 
@@ -314,26 +311,25 @@ public final class Authenticator implements AutoCloseable {
       LOG.warn("password check rejected: queue full or node stopping: {}", e.getMessage());
       found = CompletableFuture.completedFuture(new AuthResult.Unavailable());
     }
-    return found.handle(
-        (given, failure) -> {
-          if (failure != null) {
-            LOG.error("authentication failed with an internal error", failure);
-          }
-          AuthResult result = failure == null ? given : new AuthResult.Unavailable();
-          boolean failed = result instanceof AuthResult.Denied;
-          boolean limitReached = login.endCheck(failed);
-          if (failed) {
-            // A client can choose any name, also one that looks like other fields.
-            LOG.atInfo()
-                .addKeyValue("client", client.getHostAddress())
-                .addKeyValue("transport", transport)
-                .addKeyValue(
-                    "account",
-                    credentials instanceof Password named ? ApiKey.masked(named.name()) : "(token)")
-                .log("login failed{}", limitReached ? ", further logins are delayed" : "");
-          }
-          return result;
-        });
+    return found.handle((given, failure) -> {
+      if (failure != null) {
+        LOG.error("authentication failed with an internal error", failure);
+      }
+      AuthResult result = failure == null ? given : new AuthResult.Unavailable();
+      boolean failed = result instanceof AuthResult.Denied;
+      boolean limitReached = login.endCheck(failed);
+      if (failed) {
+        // A client can choose any name, also one that looks like other fields.
+        LOG.atInfo()
+            .addKeyValue("client", client.getHostAddress())
+            .addKeyValue("transport", transport)
+            .addKeyValue(
+                "account",
+                credentials instanceof Password named ? ApiKey.masked(named.name()) : "(token)")
+            .log("login failed{}", limitReached ? ", further logins are delayed" : "");
+      }
+      return result;
+    });
   }
 
   /** Returns an account that this node knows, as it is after a login with its password. */
@@ -346,11 +342,10 @@ public final class Authenticator implements AutoCloseable {
     return cluster
         .find(name)
         .map(known -> new KnownAccount(known.account(), known.hash(), known.revision()))
-        .or(
-            () ->
-                users
-                    .flatMap(file -> file.find(name))
-                    .map(user -> new KnownAccount(user.account(), Optional.of(user.hash()), 0)));
+        .or(() ->
+            users
+                .flatMap(file -> file.find(name))
+                .map(user -> new KnownAccount(user.account(), Optional.of(user.hash()), 0)));
   }
 
   /** Returns the account of a client that a trusted proxy has authenticated. */

@@ -296,11 +296,10 @@ public final class ConsoleSessions {
     return entries
         .value(SESSIONS, key(token))
         .filter(this::isOpen)
-        .flatMap(
-            session ->
-                account(session)
-                    .filter(account -> account.limits().allowsClient(client))
-                    .map(account -> new Session(account, session.getUntilMillis())));
+        .flatMap(session ->
+            account(session)
+                .filter(account -> account.limits().allowsClient(client))
+                .map(account -> new Session(account, session.getUntilMillis())));
   }
 
   /** Returns the sessions that can be used, newest first. */
@@ -355,14 +354,13 @@ public final class ConsoleSessions {
           .filter(provider -> provider.issuer().toString().equals(session.getIssuer()))
           .map(provider -> provider.rights(session.getGroupsList()))
           .filter(rights -> !rights.isEmpty())
-          .map(
-              rights ->
-                  new Account(
-                      session.getAccount(),
-                      rights.contains(AccessRight.ADMIN),
-                      rights,
-                      AccountLimits.ANY_DOMAIN,
-                      ""));
+          .map(rights ->
+              new Account(
+                  session.getAccount(),
+                  rights.contains(AccessRight.ADMIN),
+                  rights,
+                  AccountLimits.ANY_DOMAIN,
+                  ""));
     }
     if (session.getMethod() == SignInMethod.PASSWORD && !settings().passwords()) {
       return Optional.empty();

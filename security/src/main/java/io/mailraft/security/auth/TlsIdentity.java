@@ -73,14 +73,13 @@ public final class TlsIdentity {
     this.source = new ListenerCertificate.Acme();
     this.temporary =
         Optional.of(
-            Suppliers.memoize(
-                () -> {
-                  try {
-                    return load(selfSigned.get());
-                  } catch (IOException | GeneralSecurityException e) {
-                    throw new IllegalStateException("a self-signed certificate is unusable", e);
-                  }
-                }));
+            Suppliers.memoize(() -> {
+              try {
+                return load(selfSigned.get());
+              } catch (IOException | GeneralSecurityException e) {
+                throw new IllegalStateException("a self-signed certificate is unusable", e);
+              }
+            }));
   }
 
   private void reload(ListenerCertificate.Files files) throws IOException {
@@ -130,16 +129,15 @@ public final class TlsIdentity {
   /** Adds the validity of the certificate that is in use, unless it is temporary. */
   void check(Findings findings) {
     boolean isAcme = source instanceof ListenerCertificate.Acme;
-    loaded.ifPresent(
-        current ->
-            Expiry.ofChain(
-                    "The certificate " + (isAcme ? "from ACME" : source),
-                    current.pair().certificateChain(),
-                    "clients that verify certificates connect only while it is valid",
-                    isAcme
-                        ? "\"mailraft certificate renew\" orders it now, or shows why that fails"
-                        : "renew the certificate and replace its files; the node loads them without a restart")
-                .forEach(findings::add));
+    loaded.ifPresent(current ->
+        Expiry.ofChain(
+                "The certificate " + (isAcme ? "from ACME" : source),
+                current.pair().certificateChain(),
+                "clients that verify certificates connect only while it is valid",
+                isAcme
+                    ? "\"mailraft certificate renew\" orders it now, or shows why that fails"
+                    : "renew the certificate and replace its files; the node loads them without a restart")
+            .forEach(findings::add));
   }
 
   /** Returns the context for SMTP sockets. */

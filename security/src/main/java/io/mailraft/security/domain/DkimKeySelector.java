@@ -153,13 +153,12 @@ public final class DkimKeySelector implements SigningKeySelector {
     Optional<Domain> second =
         provider
             .flatMap(this::named)
-            .filter(
-                domain ->
-                    !permission.foreignFrom()
-                        && selected.stream().noneMatch(key -> key.domain().equals(domain.name()))
-                        && (!mayBeAligned(domain.name(), permission)
-                            || (!forwarded
-                                && hasRight(permission, account(claim), permission.domain()))));
+            .filter(domain ->
+                !permission.foreignFrom()
+                    && selected.stream().noneMatch(key -> key.domain().equals(domain.name()))
+                    && (!mayBeAligned(domain.name(), permission)
+                        || (!forwarded
+                            && hasRight(permission, account(claim), permission.domain()))));
     if (second.isPresent()) {
       selected.addAll(signing(second.get()));
     }
@@ -209,10 +208,8 @@ public final class DkimKeySelector implements SigningKeySelector {
   private boolean maySelect(Claim claim, String name) {
     return domains
             .find(name)
-            .map(
-                found ->
-                    (found.active() && found.accounts().isEmpty())
-                        || found.includes(account(claim)))
+            .map(found ->
+                (found.active() && found.accounts().isEmpty()) || found.includes(account(claim)))
             .orElse(true)
         || hasRight(claim.message().signing(), account(claim), name);
   }
@@ -238,11 +235,10 @@ public final class DkimKeySelector implements SigningKeySelector {
         domain
             .key(selector)
             .filter(DkimKey::signs)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "%s has no signing key with the selector %s, which a hook has selected; see \"mailraft domain list\""
-                            .formatted(name, selector))));
+            .orElseThrow(() ->
+                new IOException(
+                    "%s has no signing key with the selector %s, which a hook has selected; see \"mailraft domain list\""
+                        .formatted(name, selector))));
   }
 
   private String unsignedReason(String name, List<Domain> usable) {

@@ -116,11 +116,8 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
   public Optional<Domain> named(String name) {
     return entries
         .value(NAMES, name)
-        .map(
-            id ->
-                withId(id)
-                    .filter(found -> !found.isPending())
-                    .orElseGet(() -> Domain.removed(name)));
+        .map(id ->
+            withId(id).filter(found -> !found.isPending()).orElseGet(() -> Domain.removed(name)));
   }
 
   /** Returns the domains that cover a name, as {@link #named} does: the closest one first. */
@@ -209,12 +206,11 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
    * @throws QueueException if the result is unknown after a timeout
    */
   <E extends Exception> void edit(String name, Edit<E> edit) throws E, QueueException {
-    entries.<E>commit(
-        () -> {
-          Transaction transaction = new Transaction(name);
-          edit.apply(transaction);
-          return List.copyOf(transaction.changes.values());
-        });
+    entries.<E>commit(() -> {
+      Transaction transaction = new Transaction(name);
+      edit.apply(transaction);
+      return List.copyOf(transaction.changes.values());
+    });
   }
 
   /** Changes of one write. A later change of an entry replaces an earlier one. */

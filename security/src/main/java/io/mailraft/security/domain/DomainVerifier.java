@@ -257,11 +257,8 @@ public final class DomainVerifier {
     if (hosts.isPresent() && texts.isPresent() && ownHosts.isPresent()) {
       next.setReturnPathInUse(
           hosts.get().stream()
-                  .anyMatch(
-                      host ->
-                          ownHosts.get().isEmpty()
-                              ? !host.isEmpty()
-                              : ownHosts.get().contains(host))
+                  .anyMatch(host ->
+                      ownHosts.get().isEmpty() ? !host.isEmpty() : ownHosts.get().contains(host))
               && texts.get().stream().anyMatch(text -> AsciiCase.startsWith(text, "v=spf1 ")));
     }
     if (isDailyDue(current)) {
@@ -299,11 +296,8 @@ public final class DomainVerifier {
       keys.add(next);
     }
     return keys.stream()
-        .map(
-            key ->
-                retired.contains(key.getSelector())
-                    ? key.setState(DkimKeyState.DKIM_KEY_RETIRED)
-                    : key)
+        .map(key ->
+            retired.contains(key.getSelector()) ? key.setState(DkimKeyState.DKIM_KEY_RETIRED) : key)
         .map(key -> new DkimKey(key.build()))
         .toList();
   }

@@ -109,12 +109,11 @@ public final class Domains implements KeyCreations {
             .map(Domain::stored)
             .orElse(StoredDomain.getDefaultInstance());
     return created(name)
-        .with(
-            stored ->
-                stored
-                    .addAllOwners(parent.getOwnersList())
-                    .setSelfService(parent.getSelfService())
-                    .addAllCreatedBy(parent.getCreatedByList()));
+        .with(stored ->
+            stored
+                .addAllOwners(parent.getOwnersList())
+                .setSelfService(parent.getSelfService())
+                .addAllCreatedBy(parent.getCreatedByList()));
   }
 
   /** A domain whose owners the operator has changed needs no proof. */
@@ -127,15 +126,14 @@ public final class Domains implements KeyCreations {
     }
     return domain.isActive() && next.equals(domain.owners())
         ? domain
-        : domain.with(
-            stored ->
-                stored
-                    .clearOwners()
-                    .addAllOwners(next)
-                    .setState(DomainState.DOMAIN_ACTIVE)
-                    .clearSelfService()
-                    .clearCreatedBy()
-                    .clearMissingSinceMillis());
+        : domain.with(stored ->
+            stored
+                .clearOwners()
+                .addAllOwners(next)
+                .setState(DomainState.DOMAIN_ACTIVE)
+                .clearSelfService()
+                .clearCreatedBy()
+                .clearMissingSinceMillis());
   }
 
   private Domain withReturnPath(Domain domain, String text) throws AccountException {
@@ -152,12 +150,11 @@ public final class Domains implements KeyCreations {
     }
     return name.equals(domain.stored().getReturnPathDomain())
         ? domain
-        : domain.with(
-            stored ->
-                stored
-                    .setReturnPathDomain(name)
-                    .clearReturnPathInUse()
-                    .setChangedMillis(clock.millis()));
+        : domain.with(stored ->
+            stored
+                .setReturnPathDomain(name)
+                .clearReturnPathInUse()
+                .setChangedMillis(clock.millis()));
   }
 
   private String defaultReturnPath(String name) {
@@ -259,13 +256,12 @@ public final class Domains implements KeyCreations {
     keys.checkStorable();
     Domain pending =
         created(name)
-            .with(
-                stored ->
-                    stored
-                        .setState(DomainState.DOMAIN_PENDING)
-                        .setSelfService(true)
-                        .addOwners(accountId)
-                        .addAllCreatedBy(createdBy));
+            .with(stored ->
+                stored
+                    .setState(DomainState.DOMAIN_PENDING)
+                    .setSelfService(true)
+                    .addOwners(accountId)
+                    .addAllCreatedBy(createdBy));
     Domain claim =
         keys.withGenerated(
             withReturnPath(pending, returnPath.orElse(defaultReturnPath(name))),
@@ -346,27 +342,23 @@ public final class Domains implements KeyCreations {
         write ->
             store
                 .ofAccount(accountId, name)
-                .ifPresent(
-                    domain -> {
-                      List<String> others =
-                          domain.owners().stream()
-                              .filter(owner -> !owner.equals(accountId))
-                              .toList();
-                      if (domain.stored().getSelfService()) {
-                        delete(write, domain);
-                      } else {
-                        write.put(
-                            domain.with(
-                                stored ->
-                                    stored
-                                        .clearOwners()
-                                        .addAllOwners(others)
-                                        .setState(
-                                            others.isEmpty()
-                                                ? DomainState.DOMAIN_CLOSED
-                                                : DomainState.DOMAIN_ACTIVE)));
-                      }
-                    }));
+                .ifPresent(domain -> {
+                  List<String> others =
+                      domain.owners().stream().filter(owner -> !owner.equals(accountId)).toList();
+                  if (domain.stored().getSelfService()) {
+                    delete(write, domain);
+                  } else {
+                    write.put(
+                        domain.with(stored ->
+                            stored
+                                .clearOwners()
+                                .addAllOwners(others)
+                                .setState(
+                                    others.isEmpty()
+                                        ? DomainState.DOMAIN_CLOSED
+                                        : DomainState.DOMAIN_ACTIVE)));
+                  }
+                }));
   }
 
   /**
@@ -448,10 +440,9 @@ public final class Domains implements KeyCreations {
   private static DkimKey key(Domain domain, String selector) throws AccountException {
     return domain
         .key(selector)
-        .orElseThrow(
-            () ->
-                new AccountException(
-                    Reason.UNKNOWN, domain.name() + " has no key with the selector " + selector));
+        .orElseThrow(() ->
+            new AccountException(
+                Reason.UNKNOWN, domain.name() + " has no key with the selector " + selector));
   }
 
   /**
@@ -468,16 +459,14 @@ public final class Domains implements KeyCreations {
           Domain before =
               store
                   .withId(of.id())
-                  .filter(
-                      found ->
-                          found.keys().stream().anyMatch(DkimKey::signs)
-                              || found.keys().stream().noneMatch(DkimKey::waits))
-                  .orElseThrow(
-                      () ->
-                          new AccountException(
-                              Reason.UNKNOWN,
-                              of.name()
-                                  + " has no signing key to replace; its key still waits for its record"));
+                  .filter(found ->
+                      found.keys().stream().anyMatch(DkimKey::signs)
+                          || found.keys().stream().noneMatch(DkimKey::waits))
+                  .orElseThrow(() ->
+                      new AccountException(
+                          Reason.UNKNOWN,
+                          of.name()
+                              + " has no signing key to replace; its key still waits for its record"));
           Domain domain =
               before.keys().stream().anyMatch(DkimKey::signs)
                   ? before

@@ -133,14 +133,13 @@ final class KeyFiles {
 
   /** Adds the failures of the last import. */
   void check(Findings findings) {
-    failures.forEach(
-        (path, error) ->
-            findings.add(
-                HealthProblem.ofNode(
-                    Kind.FILE,
-                    Severity.WARNING,
-                    "Cannot import DKIM keys from " + path,
-                    error,
-                    "correct or delete the file; the node tries again by itself")));
+    failures.forEach((path, error) ->
+        findings.add(
+            HealthProblem.ofNode(
+                Kind.FILE,
+                Severity.WARNING,
+                "Cannot import DKIM keys from " + path,
+                error,
+                "correct or delete the file; the node tries again by itself")));
   }
 }

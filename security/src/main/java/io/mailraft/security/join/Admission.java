@@ -227,11 +227,10 @@ public final class Admission implements NodeAdmission {
    */
   private boolean isActive(String name, HostPort address) {
     return members.list().stream()
-        .anyMatch(
-            member ->
-                member.name().equals(name)
-                    && member.state() == Member.State.ACTIVE
-                    && member.address().equals(address));
+        .anyMatch(member ->
+            member.name().equals(name)
+                && member.state() == Member.State.ACTIVE
+                && member.address().equals(address));
   }
 
   /**
@@ -263,14 +262,13 @@ public final class Admission implements NodeAdmission {
             member -> member.state() == Member.State.JOINING && member.address().equals(address))
         .map(Member::name)
         .findFirst()
-        .orElseGet(
-            () ->
-                IntStream.iterate(1, number -> number + 1)
-                    .mapToObj(number -> "n" + number)
-                    .filter(name -> !taken.contains(name))
-                    .filter(name -> known.stream().noneMatch(each -> each.name().equals(name)))
-                    .findFirst()
-                    .orElseThrow());
+        .orElseGet(() ->
+            IntStream.iterate(1, number -> number + 1)
+                .mapToObj(number -> "n" + number)
+                .filter(name -> !taken.contains(name))
+                .filter(name -> known.stream().noneMatch(each -> each.name().equals(name)))
+                .findFirst()
+                .orElseThrow());
   }
 
   private static List<ByteString> issue(

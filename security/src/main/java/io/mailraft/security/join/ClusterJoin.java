@@ -153,14 +153,13 @@ public final class ClusterJoin {
       JoinToken token, JoinRequest request, HostPort address) throws IOException {
     PeerCertificates own =
         PeerCertificates.open(
-            operatorFiles.orElseThrow(
-                () ->
-                    new IOException(
-                        "the nodes of this cluster have certificates from their operator: create one"
-                            + " for "
-                            + address.host()
-                            + " with the same authority, set cluster.tls on this machine, and repeat"
-                            + " this command")));
+            operatorFiles.orElseThrow(() ->
+                new IOException(
+                    "the nodes of this cluster have certificates from their operator: create one"
+                        + " for "
+                        + address.host()
+                        + " with the same authority, set cluster.tls on this machine, and repeat"
+                        + " this command")));
     if (own.authorities().stream()
         .noneMatch(each -> MessageDigest.isEqual(each, token.authority().toByteArray()))) {
       throw new IOException(

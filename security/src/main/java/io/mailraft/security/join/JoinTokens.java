@@ -195,11 +195,10 @@ public final class JoinTokens {
         entries
             .get(NAMESPACE, key(secret))
             .filter(each -> !hasLeft(each.value()))
-            .orElseThrow(
-                () ->
-                    new RefusedException(
-                        "the join token is unknown, was used, or has expired; create another one with"
-                            + " \"mailraft node token\""));
+            .orElseThrow(() ->
+                new RefusedException(
+                    "the join token is unknown, was used, or has expired; create another one with"
+                        + " \"mailraft node token\""));
     if (new RotationStore(entries).isRunning()) {
       throw new RefusedException(RotationStore.NO_JOINS);
     }

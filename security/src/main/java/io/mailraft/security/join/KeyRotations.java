@@ -113,10 +113,8 @@ public final class KeyRotations {
     }
     List<String> files =
         nodes.entrySet().stream()
-            .flatMap(
-                node ->
-                    node.getValue().operatorFile().stream()
-                        .map(file -> file + " on " + node.getKey()))
+            .flatMap(node ->
+                node.getValue().operatorFile().stream().map(file -> file + " on " + node.getKey()))
             .toList();
     String key = secretsKey.fingerprint();
     if (!files.isEmpty() && !isNewEverywhere(key, nodes, last)) {
@@ -143,9 +141,8 @@ public final class KeyRotations {
       String key, Map<String, NodeKeys> nodes, Optional<RotationStore.State> last) {
     Optional<String> previous =
         last.map(state -> state.rotation().getSecretsKey())
-            .or(
-                () ->
-                    queue.restorer().restore().map(restore -> restore.getBackup().getSecretsKey()));
+            .or(() ->
+                queue.restorer().restore().map(restore -> restore.getBackup().getSecretsKey()));
     return !previous.equals(Optional.of(key))
         && nodes.values().stream()
             .map(NodeKeys::fingerprints)
@@ -192,11 +189,10 @@ public final class KeyRotations {
   private NodeAuthentication authentication() {
     return queue
         .peerCertificates()
-        .map(
-            used ->
-                used.issued()
-                    ? NodeAuthentication.NODE_AUTHENTICATION_ISSUED_CERTIFICATES
-                    : NodeAuthentication.NODE_AUTHENTICATION_OWN_CERTIFICATES)
+        .map(used ->
+            used.issued()
+                ? NodeAuthentication.NODE_AUTHENTICATION_ISSUED_CERTIFICATES
+                : NodeAuthentication.NODE_AUTHENTICATION_OWN_CERTIFICATES)
         .orElse(
             queue.members().list().size() > 1
                 ? NodeAuthentication.NODE_AUTHENTICATION_SHARED_SECRET
@@ -218,12 +214,11 @@ public final class KeyRotations {
   public Optional<String> notice() {
     return progress()
         .filter(progress -> !progress.getComplete())
-        .map(
-            progress ->
-                "the keys of the cluster are being replaced, "
-                    + progress.getStep()
-                    + (progress.getWaitsForCount() == 0
-                        ? ""
-                        : "; waiting for " + String.join("; ", progress.getWaitsForList())));
+        .map(progress ->
+            "the keys of the cluster are being replaced, "
+                + progress.getStep()
+                + (progress.getWaitsForCount() == 0
+                    ? ""
+                    : "; waiting for " + String.join("; ", progress.getWaitsForList())));
   }
 }

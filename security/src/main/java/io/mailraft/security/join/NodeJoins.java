@@ -88,15 +88,14 @@ public final class NodeJoins {
   /** Adds the certificates for connections to other nodes, and an unusable key for secrets. */
   public void check(Findings findings) {
     queue.peerCertificates().ifPresent(used -> used.expiries().forEach(findings::add));
-    secretsKeyFailure.ifPresent(
-        error ->
-            findings.add(
-                HealthProblem.ofNode(
-                    Kind.FILE,
-                    Severity.WARNING,
-                    "Cannot load the key for secrets; the previous key stays in use",
-                    error,
-                    "correct the file or its permissions before the next restart; the node tries again by itself")));
+    secretsKeyFailure.ifPresent(error ->
+        findings.add(
+            HealthProblem.ofNode(
+                Kind.FILE,
+                Severity.WARNING,
+                "Cannot load the key for secrets; the previous key stays in use",
+                error,
+                "correct the file or its permissions before the next restart; the node tries again by itself")));
   }
 
   private void reloadSecretsKey() throws IOException {

@@ -68,10 +68,9 @@ public final class SecretCheck {
     }
     try {
       pem.map(bytes -> ClientCertificate.parse(new String(bytes, UTF_8)).chain())
-          .map(
-              chain ->
-                  Expiry.ofChain(
-                      subject, chain, "mail of the zone leaves only while it is valid", remedy))
+          .map(chain ->
+              Expiry.ofChain(
+                  subject, chain, "mail of the zone leaves only while it is valid", remedy))
           .ifPresent(periods -> periods.forEach(findings::add));
     } catch (IllegalArgumentException e) {
       findings.add(

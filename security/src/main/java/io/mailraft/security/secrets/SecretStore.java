@@ -126,14 +126,13 @@ public final class SecretStore implements SecretReader {
     CompletableFuture<Optional<String>> result = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("secret-" + name)
-        .start(
-            () -> {
-              try {
-                result.complete(get(name).map(secret -> new String(secret, UTF_8)));
-              } catch (IOException | RuntimeException e) {
-                result.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            result.complete(get(name).map(secret -> new String(secret, UTF_8)));
+          } catch (IOException | RuntimeException e) {
+            result.completeExceptionally(e);
+          }
+        });
     return result;
   }
 

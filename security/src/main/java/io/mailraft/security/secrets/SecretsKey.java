@@ -193,13 +193,9 @@ public final class SecretsKey {
     reload();
     Key used =
         find(fingerprint)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        file
-                            + " lacks the key "
-                            + fingerprint
-                            + "; copy the file of another node"));
+            .orElseThrow(() ->
+                new IOException(
+                    file + " lacks the key " + fingerprint + "; copy the file of another node"));
     write(Stream.concat(Stream.of(used), keys.stream()));
   }
 

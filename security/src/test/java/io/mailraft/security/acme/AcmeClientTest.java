@@ -34,13 +34,12 @@ class AcmeClientTest {
                 URI.create(scheme + "://localhost:" + server.getLocalPort()),
                 timeout)) {
       var _ =
-          threads.submit(
-              () -> {
-                try (Socket socket = server.accept()) {
-                  socket.getOutputStream().write(response.getBytes(US_ASCII));
-                  return socket.getInputStream().readAllBytes();
-                }
-              });
+          threads.submit(() -> {
+            try (Socket socket = server.accept()) {
+              socket.getOutputStream().write(response.getBytes(US_ASCII));
+              return socket.getInputStream().readAllBytes();
+            }
+          });
       return AcmeAttempt.describe(catchThrowable(client.session()::getMetadata));
     }
   }

@@ -123,10 +123,9 @@ class AuthenticatorTest extends AuthenticatorCase {
     Authenticator authenticator = byFile();
     assertThat(ask(authenticator, "alice", "first")).isEqualTo(admitted("alice"));
     AccessFixtures.add(users(), "alice", "second");
-    await(
-        () ->
-            authenticator.authenticate(new Password("alice", "first"), HERE, Transport.SMTP).join()
-                instanceof AuthResult.Denied);
+    await(() ->
+        authenticator.authenticate(new Password("alice", "first"), HERE, Transport.SMTP).join()
+            instanceof AuthResult.Denied);
     assertThat(ask(authenticator, "alice", "second")).isEqualTo(admitted("alice"));
     String good = Files.readString(users());
     Files.writeString(users(), good + "\nbroken\n");
@@ -139,10 +138,9 @@ class AuthenticatorTest extends AuthenticatorCase {
     assertThat(ask(authenticator, "alice", "second")).isEqualTo(admitted("alice"));
     Files.writeString(users(), good.replace("alice:", "bob:"));
     // Wait with alice, because failed logins of bob would be counted against bob.
-    await(
-        () ->
-            authenticator.authenticate(new Password("alice", "second"), HERE, Transport.SMTP).join()
-                instanceof AuthResult.Denied);
+    await(() ->
+        authenticator.authenticate(new Password("alice", "second"), HERE, Transport.SMTP).join()
+            instanceof AuthResult.Denied);
     assertThat(ask(authenticator, "bob", "second")).isEqualTo(admitted("bob"));
   }
 

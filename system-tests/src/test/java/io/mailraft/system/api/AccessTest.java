@@ -388,11 +388,10 @@ class AccessTest {
     try (Stream<Path> files = Files.walk(node.dataDirectory())) {
       assertThat(files)
           .isNotEmpty()
-          .allSatisfy(
-              file ->
-                  assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-                      .as(file.toString())
-                      .endsWith("------"));
+          .allSatisfy(file ->
+              assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                  .as(file.toString())
+                  .endsWith("------"));
     }
   }
 }

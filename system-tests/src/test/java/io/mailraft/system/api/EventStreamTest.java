@@ -222,13 +222,11 @@ class EventStreamTest {
     return count(events, "accepted") >= MESSAGES
         && events.stream()
             .filter(event -> event.type().equals("accepted"))
-            .allMatch(
-                accepted ->
-                    events.stream()
-                        .anyMatch(
-                            event ->
-                                event.type().equals("delivered")
-                                    && event.message().equals(accepted.message())));
+            .allMatch(accepted ->
+                events.stream()
+                    .anyMatch(event ->
+                        event.type().equals("delivered")
+                            && event.message().equals(accepted.message())));
   }
 
   @Test

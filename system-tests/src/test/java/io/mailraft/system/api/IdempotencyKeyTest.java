@@ -80,15 +80,14 @@ class IdempotencyKeyTest {
       for (int client = 0; client < CLIENTS; client++) {
         int first = client;
         posting.add(
-            clients.submit(
-                () -> {
-                  int posts = 0;
-                  for (int n = first; n < count; n += CLIENTS) {
-                    post(http, run.cluster.nodes(), n);
-                    posts++;
-                  }
-                  return posts;
-                }));
+            clients.submit(() -> {
+              int posts = 0;
+              for (int n = first; n < count; n += CLIENTS) {
+                post(http, run.cluster.nodes(), n);
+                posts++;
+              }
+              return posts;
+            }));
       }
       Await.until(
           ClusterRun.TIMEOUT,

@@ -27,8 +27,8 @@ final class IdleHookConnectionTest {
       run.apply(
           run.document()
               + """
-      hooks: { http: { app: { url: "http://127.0.0.1:%d/", events: [sender], timeout: 30s } } }
-      """
+              hooks: { http: { app: { url: "http://127.0.0.1:%d/", events: [sender], timeout: 30s } } }
+              """
                   .formatted(hook.getLocalPort()));
       try (SmtpClientSession session = run.session(run.cluster.node("n1"))) {
         session.writeLine("MAIL FROM:<ann@example.com>");

@@ -125,13 +125,12 @@ class ZoneMtaExamplesTest {
             .isEqualTo(List.copyOf(object.keySet()));
         object
             .entrySet()
-            .forEach(
-                field ->
-                    assertSame(
-                        field.getKey(),
-                        path + "." + field.getKey(),
-                        is.getAsJsonObject().get(field.getKey()),
-                        field.getValue()));
+            .forEach(field ->
+                assertSame(
+                    field.getKey(),
+                    path + "." + field.getKey(),
+                    is.getAsJsonObject().get(field.getKey()),
+                    field.getValue()));
       }
       case JsonArray array -> {
         assertThat(is.isJsonArray()).as("%s is a list: %s", path, is).isTrue();

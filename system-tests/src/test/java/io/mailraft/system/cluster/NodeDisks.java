@@ -33,10 +33,8 @@ public final class NodeDisks implements AutoCloseable {
 
   public Map<String, NodeEnvironment> environments() {
     Map<String, NodeEnvironment> environments = new HashMap<>();
-    disks.forEach(
-        (node, disk) ->
-            environments.put(
-                node, NodeEnvironment.DEFAULT.withData(disk.directory().resolve("data"))));
+    disks.forEach((node, disk) ->
+        environments.put(node, NodeEnvironment.DEFAULT.withData(disk.directory().resolve("data"))));
     return environments;
   }
 

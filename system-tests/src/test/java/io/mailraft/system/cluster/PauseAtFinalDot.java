@@ -47,14 +47,13 @@ public final class PauseAtFinalDot implements SinkScript {
     }
     if (point.stage() == SessionStage.DOT) {
       next.getAndSet(Optional.empty())
-          .ifPresent(
-              pause -> {
-                pause.node.complete(nodeByConnection.getOrDefault(point.connection(), "unknown"));
-                pause
-                    .released
-                    .completeOnTimeout(false, ClusterRun.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .join();
-              });
+          .ifPresent(pause -> {
+            pause.node.complete(nodeByConnection.getOrDefault(point.connection(), "unknown"));
+            pause
+                .released
+                .completeOnTimeout(false, ClusterRun.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join();
+          });
     }
     return SinkAction.PROCEED;
   }

@@ -258,14 +258,13 @@ class ConfigTest {
   private static String thousandZones(int port) {
     return "zones:\n  default: { host: 127.0.0.1, port: %d }\n".formatted(port)
         + IntStream.range(1, 1000)
-            .mapToObj(
-                n ->
-                    "  z%d: { connections: 5, rate: 100/second, senderDomains: [%s] }\n"
-                        .formatted(
-                            n,
-                            IntStream.range(0, 10)
-                                .mapToObj(i -> "d" + i + ".z" + n + ".example")
-                                .collect(Collectors.joining(", "))))
+            .mapToObj(n ->
+                "  z%d: { connections: 5, rate: 100/second, senderDomains: [%s] }\n"
+                    .formatted(
+                        n,
+                        IntStream.range(0, 10)
+                            .mapToObj(i -> "d" + i + ".z" + n + ".example")
+                            .collect(Collectors.joining(", "))))
             .collect(Collectors.joining());
   }
 

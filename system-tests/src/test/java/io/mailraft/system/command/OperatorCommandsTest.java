@@ -176,20 +176,19 @@ class OperatorCommandsTest {
   @Test
   void i10_deliveries_can_be_held_released_cancelled_and_retried() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
-    stuck.script(
-        point -> {
-          if (point.stage() == SessionStage.RCPT && point.argument().endsWith("@defers.example")) {
-            return SinkAction.reply("451 4.3.0 later");
-          }
-          if (point.stage() == SessionStage.DOT) {
-            try {
-              gate.await();
-            } catch (InterruptedException e) {
-              throw new IllegalStateException(e);
-            }
-          }
-          return SinkAction.PROCEED;
-        });
+    stuck.script(point -> {
+      if (point.stage() == SessionStage.RCPT && point.argument().endsWith("@defers.example")) {
+        return SinkAction.reply("451 4.3.0 later");
+      }
+      if (point.stage() == SessionStage.DOT) {
+        try {
+          gate.await();
+        } catch (InterruptedException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+      return SinkAction.PROCEED;
+    });
     try {
       run.queue("claimed.example", 1, "X-Sending-Zone: stuck");
       String claimed = run.lastId;

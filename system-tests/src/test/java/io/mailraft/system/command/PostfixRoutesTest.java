@@ -171,31 +171,29 @@ final class PostfixRoutesTest {
     int port = FreePorts.free(1).getFirst();
     Map<Long, String> users = new ConcurrentHashMap<>();
     return SmtpSink.start(
-        SmtpSink.Options.of(
-                message ->
-                    arrivals.put(
-                        ID.matcher(new String(message.content(), UTF_8))
-                            .results()
-                            .findFirst()
-                            .orElseThrow()
-                            .group(1),
-                        port + " " + users.getOrDefault(message.connection(), "")))
+        SmtpSink.Options.of(message ->
+                arrivals.put(
+                    ID.matcher(new String(message.content(), UTF_8))
+                        .results()
+                        .findFirst()
+                        .orElseThrow()
+                        .group(1),
+                    port + " " + users.getOrDefault(message.connection(), "")))
             .withListen(new InetSocketAddress(HOSTS, port))
-            .withScript(
-                point -> {
-                  if (point.stage() == SessionStage.AUTH) {
-                    users.put(
-                        point.connection(),
-                        new String(
-                                Base64.getDecoder()
-                                    .decode(point.argument().substring("PLAIN ".length())),
-                                UTF_8)
-                            .split("\0", -1)[1]);
-                  }
-                  return point.stage() == SessionStage.EHLO && !isMx
-                      ? SinkAction.reply("250-host\n250 AUTH PLAIN")
-                      : SinkAction.PROCEED;
-                }));
+            .withScript(point -> {
+              if (point.stage() == SessionStage.AUTH) {
+                users.put(
+                    point.connection(),
+                    new String(
+                            Base64.getDecoder()
+                                .decode(point.argument().substring("PLAIN ".length())),
+                            UTF_8)
+                        .split("\0", -1)[1]);
+              }
+              return point.stage() == SessionStage.EHLO && !isMx
+                  ? SinkAction.reply("250-host\n250 AUTH PLAIN")
+                  : SinkAction.PROCEED;
+            }));
   }
 
   private static String settings(Random random, List<String> hops, Path directory)

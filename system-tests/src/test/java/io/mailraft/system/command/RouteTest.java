@@ -37,14 +37,13 @@ class RouteTest {
 
   private SmtpSink sink(String zone) throws IOException {
     return SmtpSink.start(
-        SmtpSink.Options.of(
-            received -> {
-              String content = new String(received.content(), StandardCharsets.ISO_8859_1);
-              for (String recipient : received.recipients()) {
-                arrived.add(
-                    zone + " " + recipient + (content.contains("Sending-Zone") ? " HEADER" : ""));
-              }
-            }));
+        SmtpSink.Options.of(received -> {
+          String content = new String(received.content(), StandardCharsets.ISO_8859_1);
+          for (String recipient : received.recipients()) {
+            arrived.add(
+                zone + " " + recipient + (content.contains("Sending-Zone") ? " HEADER" : ""));
+          }
+        }));
   }
 
   private static String zones(SmtpSink defaultSink, SmtpSink bulk, SmtpSink gmail) {

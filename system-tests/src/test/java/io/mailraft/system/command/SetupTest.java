@@ -99,12 +99,12 @@ class SetupTest {
             SmtpSink.start(SmtpSink.Options.of(received::add).withKeep(SmtpSink.Keep.CONTENT))) {
       String settings =
           """
-              cluster: { peers: { n1: "127.0.0.1:%d" } }
-              smtp: { listen: "127.0.0.1:%d" }
-              http: { listen: "127.0.0.1:%d" }
-              admin: { listen: "127.0.0.1:%d" }
-              acmeListener: { listen: "127.0.0.1:%d" }
-              """
+          cluster: { peers: { n1: "127.0.0.1:%d" } }
+          smtp: { listen: "127.0.0.1:%d" }
+          http: { listen: "127.0.0.1:%d" }
+          admin: { listen: "127.0.0.1:%d" }
+          acmeListener: { listen: "127.0.0.1:%d" }
+          """
                   .formatted(ports.toArray())
               + """
               node: { authorities: "%s" }

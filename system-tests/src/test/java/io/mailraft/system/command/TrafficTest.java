@@ -225,12 +225,11 @@ class TrafficTest {
                       ClusterRun.TIMEOUT)
                   .getMinutesList())
           .allMatch(minute -> minute.getDelivered() == 0);
-      assertThatThrownBy(
-              () ->
-                  client.call(
-                      TrafficGrpc.getGetTrafficMethod(),
-                      request.setMinutes(61).build(),
-                      ClusterRun.TIMEOUT))
+      assertThatThrownBy(() ->
+              client.call(
+                  TrafficGrpc.getGetTrafficMethod(),
+                  request.setMinutes(61).build(),
+                  ClusterRun.TIMEOUT))
           .isInstanceOf(AdminRefusedException.class)
           .hasMessageContaining("minutes: must be 1 to 60");
     }

@@ -71,18 +71,16 @@ final class ConsoleBrowser implements AutoCloseable {
     page.setDefaultTimeout((double) ClusterRun.TIMEOUT.toMillis());
     PlaywrightAssertions.setDefaultAssertionTimeout((double) ClusterRun.TIMEOUT.toMillis());
     page.onPageError(problems::add);
-    page.onDialog(
-        dialog -> {
-          problems.add("dialog: " + dialog.message());
-          dialog.dismiss();
-        });
-    page.onConsoleMessage(
-        message -> {
-          // The browser also reports each answer with an error status.
-          if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {
-            problems.add(message.text());
-          }
-        });
+    page.onDialog(dialog -> {
+      problems.add("dialog: " + dialog.message());
+      dialog.dismiss();
+    });
+    page.onConsoleMessage(message -> {
+      // The browser also reports each answer with an error status.
+      if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {
+        problems.add(message.text());
+      }
+    });
   }
 
   /** Opens the console without signing in. */

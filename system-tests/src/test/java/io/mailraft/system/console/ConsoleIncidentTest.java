@@ -40,12 +40,11 @@ class ConsoleIncidentTest {
   void a_provider_blocks_an_address_and_its_mail_leaves_from_another_one() throws Exception {
     RecordingSink provider = RecordingSink.start(SinkScript.OBEDIENT);
     cleanupStack.push(provider::close);
-    provider.script(
-        point ->
-            point.stage() == SessionStage.RCPT && provider.name(point).equals("s11.example")
-                ? SinkAction.reply(
-                    "554 5.7.1 Service unavailable; client host blocked using zen.spamhaus.org")
-                : SinkAction.PROCEED);
+    provider.script(point ->
+        point.stage() == SessionStage.RCPT && provider.name(point).equals("s11.example")
+            ? SinkAction.reply(
+                "554 5.7.1 Service unavailable; client host blocked using zen.spamhaus.org")
+            : SinkAction.PROCEED);
     ZoneRun run =
         ZoneRun.start(
             3,

@@ -71,18 +71,17 @@ class ConsoleTest {
     sink =
         SmtpSink.start(
             SmtpSink.Options.of(message -> {})
-                .withScript(
-                    point ->
-                        switch (point.stage()) {
-                          case EHLO -> SinkAction.reply("250 " + HOSTILE);
-                          case RCPT ->
-                              point.argument().startsWith("full")
-                                  ? SinkAction.reply("452 4.2.2 Mailbox full")
-                                  : point.argument().endsWith("refused.example")
-                                      ? SinkAction.reply("451 4.7.1 " + HOSTILE)
-                                      : SinkAction.PROCEED;
-                          default -> SinkAction.PROCEED;
-                        }));
+                .withScript(point ->
+                    switch (point.stage()) {
+                      case EHLO -> SinkAction.reply("250 " + HOSTILE);
+                      case RCPT ->
+                          point.argument().startsWith("full")
+                              ? SinkAction.reply("452 4.2.2 Mailbox full")
+                              : point.argument().endsWith("refused.example")
+                                  ? SinkAction.reply("451 4.7.1 " + HOSTILE)
+                                  : SinkAction.PROCEED;
+                      default -> SinkAction.PROCEED;
+                    }));
     dns = FakeDnsServer.start();
     String settings =
         """

@@ -229,10 +229,9 @@ class DkimTest {
     assertThat(run(2, "secret", "set", "a b", "--file", "/dev/null")).contains("invalid name");
     try (Stream<Path> files = Files.walk(cluster.directory())) {
       assertThat(files.filter(Files::isRegularFile))
-          .allSatisfy(
-              each ->
-                  assertThat(new String(Files.readAllBytes(each), ISO_8859_1))
-                      .doesNotContain("Tr0ub4dor"));
+          .allSatisfy(each ->
+              assertThat(new String(Files.readAllBytes(each), ISO_8859_1))
+                  .doesNotContain("Tr0ub4dor"));
     }
     run(0, "secret", "remove", "relay-password", "--reason", "the next hop has changed");
     assertThat(run(0, "audit", "relay-password")).contains("the next hop has changed");

@@ -88,14 +88,13 @@ class LastingRecordTest {
             return counts.get(0) == counts.get(1) + counts.get(3)
                 && run.cluster.nodes().stream()
                     .map(LastingRecordTest::statistics)
-                    .allMatch(
-                        sum ->
-                            counts.equals(
-                                List.of(
-                                    sum.getAccepted(),
-                                    sum.getDelivered(),
-                                    sum.getDeferred(),
-                                    sum.getBounced())))
+                    .allMatch(sum ->
+                        counts.equals(
+                            List.of(
+                                sum.getAccepted(),
+                                sum.getDelivered(),
+                                sum.getDeferred(),
+                                sum.getBounced())))
                 && logged(run)
                     .containsAll(
                         events.stream().map(event -> event.get("id").getAsString()).toList());

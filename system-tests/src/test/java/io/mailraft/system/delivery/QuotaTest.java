@@ -111,11 +111,10 @@ public class QuotaTest {
     for (int client = 0; client < CLIENTS * nodes.size(); client++) {
       int first = client;
       clients.add(
-          threads.submit(
-              () -> {
-                submitUntilRefused(nodes, first);
-                return null;
-              }));
+          threads.submit(() -> {
+            submitUntilRefused(nodes, first);
+            return null;
+          }));
     }
   }
 
@@ -182,19 +181,18 @@ public class QuotaTest {
       AtomicInteger posted = new AtomicInteger();
       for (NodeProcess node : nodes) {
         clients.add(
-            threads.submit(
-                () -> {
-                  HttpResponse<String> answer = post(http, node);
-                  for (; answer.statusCode() == 200; answer = post(http, node)) {
-                    posted.incrementAndGet();
-                  }
-                  assertThat(answer.statusCode()).as(answer.body()).isEqualTo(429);
-                  assertThat(answer.body()).contains("OverQuota", "quota of " + RECIPIENTS);
-                  assertThat(answer.headers().firstValue("Retry-After"))
-                      .hasValueSatisfying(
-                          seconds -> assertThat(Integer.parseInt(seconds)).isBetween(1, 86_400));
-                  return null;
-                }));
+            threads.submit(() -> {
+              HttpResponse<String> answer = post(http, node);
+              for (; answer.statusCode() == 200; answer = post(http, node)) {
+                posted.incrementAndGet();
+              }
+              assertThat(answer.statusCode()).as(answer.body()).isEqualTo(429);
+              assertThat(answer.body()).contains("OverQuota", "quota of " + RECIPIENTS);
+              assertThat(answer.headers().firstValue("Retry-After"))
+                  .hasValueSatisfying(
+                      seconds -> assertThat(Integer.parseInt(seconds)).isBetween(1, 86_400));
+              return null;
+            }));
       }
       for (Future<?> client : clients) {
         client.get(ClusterRun.TIMEOUT.toSeconds(), TimeUnit.SECONDS);

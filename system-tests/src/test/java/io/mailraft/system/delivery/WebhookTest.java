@@ -74,12 +74,12 @@ class WebhookTest {
             directory.resolve("cluster.yaml"),
             run(node, 0, "config", "get")
                 + """
-            webhooks:
-              maxBytes: 1MiB
-              endpoints:
-                shop: { url: "%s", secret: shop, allowedNetworks: [127.0.0.0/8], %s }
-            %s
-            """
+                webhooks:
+                  maxBytes: 1MiB
+                  endpoints:
+                    shop: { url: "%s", secret: shop, allowedNetworks: [127.0.0.0/8], %s }
+                %s
+                """
                     .formatted(receiver.url("/events"), keys, more));
     run(node, 0, "config", "apply", "-f", document.toString());
   }
@@ -151,13 +151,12 @@ class WebhookTest {
       NodeProcess leader = run.cluster.awaitLeader("control", ClusterRun.TIMEOUT);
       apply(leader, receiver, "maxEventsPerRequest: 50", "");
       int expected = messages * (RECIPIENTS + 1);
-      receiver.script(
-          _ -> {
-            if (receiver.requests().size() * 50 > expected / 3 && leader.isRunning()) {
-              kill(leader);
-            }
-            return Answer.OK;
-          });
+      receiver.script(_ -> {
+        if (receiver.requests().size() * 50 > expected / 3 && leader.isRunning()) {
+          kill(leader);
+        }
+        return Answer.OK;
+      });
       NodeProcess other =
           run.cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
       long begin = System.currentTimeMillis();
@@ -189,16 +188,15 @@ class WebhookTest {
       }
       assertThat(receiver.requests().stream().flatMap(WebhookTest::positions).distinct())
           .as("log positions of each shard, in the order of their arrival")
-          .satisfies(
-              positions -> {
-                // All messages can have the same shard.
-                for (String shard : List.of("0", "1")) {
-                  assertThat(positions.stream().filter(at -> at.shard().equals(shard)))
-                      .isSortedAccordingTo(
-                          Comparator.comparingLong(Position::index)
-                              .thenComparingInt(Position::ordinal));
-                }
-              });
+          .satisfies(positions -> {
+            // All messages can have the same shard.
+            for (String shard : List.of("0", "1")) {
+              assertThat(positions.stream().filter(at -> at.shard().equals(shard)))
+                  .isSortedAccordingTo(
+                      Comparator.comparingLong(Position::index)
+                          .thenComparingInt(Position::ordinal));
+            }
+          });
       // The leader was killed before it got the response to its last request.
       assertThat(repeated).as("repeated batches").hasSize(1);
     }

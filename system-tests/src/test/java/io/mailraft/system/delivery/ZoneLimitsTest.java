@@ -169,17 +169,16 @@ class ZoneLimitsTest {
   void why_names_the_exhausted_connection_limit_and_its_users() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     sink("source")
-        .script(
-            point -> {
-              if (point.stage() == SessionStage.DOT) {
-                try {
-                  gate.await();
-                } catch (InterruptedException e) {
-                  throw new IllegalStateException(e);
-                }
-              }
-              return SinkAction.PROCEED;
-            });
+        .script(point -> {
+          if (point.stage() == SessionStage.DOT) {
+            try {
+              gate.await();
+            } catch (InterruptedException e) {
+              throw new IllegalStateException(e);
+            }
+          }
+          return SinkAction.PROCEED;
+        });
     try {
       queueSingly("source.example", 30, "source");
       String id = run.lastId;
@@ -258,11 +257,10 @@ class ZoneLimitsTest {
   void the_number_of_connections_adapts_to_the_limit_of_a_site() throws Exception {
     RecordingSink busy = sink("busy");
     SinkScript slow = delayed(Duration.ofMillis(20));
-    busy.script(
-        (SessionPoint point) ->
-            point.stage() == SessionStage.CONNECT && point.openConnections() > 3
-                ? SinkAction.replyThenClose("421 4.7.0 Too many connections")
-                : slow.at(point));
+    busy.script((SessionPoint point) ->
+        point.stage() == SessionStage.CONNECT && point.openConnections() > 3
+            ? SinkAction.replyThenClose("421 4.7.0 Too many connections")
+            : slow.at(point));
     for (int n = 0; n < 8; n++) {
       run.queue("busy" + n + ".example", 50, zone("busy"));
     }
@@ -279,13 +277,12 @@ class ZoneLimitsTest {
     RecordingSink mx = sink("mx");
     // A throttle limits the starts of transactions. Their ends can be closer together.
     List<Long> times = new CopyOnWriteArrayList<>();
-    mx.script(
-        point -> {
-          if (point.stage() == SessionStage.RCPT && !point.argument().endsWith("@free.example")) {
-            times.add(System.nanoTime());
-          }
-          return SinkAction.PROCEED;
-        });
+    mx.script(point -> {
+      if (point.stage() == SessionStage.RCPT && !point.argument().endsWith("@free.example")) {
+        times.add(System.nanoTime());
+      }
+      return SinkAction.PROCEED;
+    });
     for (int n = 0; n < 3; n++) {
       dns.mx("d" + n + ".example", 10, "mx" + n + ".big.example");
       dns.address("mx" + n + ".big.example", externalAddress().orElseThrow());

@@ -165,11 +165,10 @@ class ZoneSourcesTest {
   private static void assertShares(String domain, long messages) {
     Map<String, Long> sources = sink.sources(domain);
     Map.of("127.0.0.11", 2, "127.0.0.12", 2, "127.0.0.14", 1, "127.0.0.17", 1)
-        .forEach(
-            (source, weight) ->
-                assertThat(sources.getOrDefault(source, 0L))
-                    .as("%s of %s", source, sources)
-                    .isCloseTo(messages * weight / 6, withinPercentage(10)));
+        .forEach((source, weight) ->
+            assertThat(sources.getOrDefault(source, 0L))
+                .as("%s of %s", source, sources)
+                .isCloseTo(messages * weight / 6, withinPercentage(10)));
   }
 
   @Test
@@ -216,19 +215,18 @@ class ZoneSourcesTest {
   void a_greylisted_delivery_keeps_its_source() throws Exception {
     Map<String, String> first = new ConcurrentHashMap<>();
     Map<String, Set<String>> tried = new ConcurrentHashMap<>();
-    sink.script(
-        point -> {
-          if (point.stage() != SessionStage.RCPT || !point.argument().endsWith("@grey.example")) {
-            return SinkAction.PROCEED;
-          }
-          String to = point.argument() + " " + point.transaction();
-          String name = sink.name(point);
-          tried.computeIfAbsent(point.argument(), key -> ConcurrentHashMap.newKeySet()).add(name);
-          boolean isFirstAttempt = first.putIfAbsent(point.argument(), name) == null;
-          return isFirstAttempt
-              ? SinkAction.reply("451 4.7.1 Greylisted, come back: " + to)
-              : SinkAction.PROCEED;
-        });
+    sink.script(point -> {
+      if (point.stage() != SessionStage.RCPT || !point.argument().endsWith("@grey.example")) {
+        return SinkAction.PROCEED;
+      }
+      String to = point.argument() + " " + point.transaction();
+      String name = sink.name(point);
+      tried.computeIfAbsent(point.argument(), key -> ConcurrentHashMap.newKeySet()).add(name);
+      boolean isFirstAttempt = first.putIfAbsent(point.argument(), name) == null;
+      return isFirstAttempt
+          ? SinkAction.reply("451 4.7.1 Greylisted, come back: " + to)
+          : SinkAction.PROCEED;
+    });
     run.queue("grey.example", 50, zone("grey"));
     awaitArrived("grey.example", 50);
     assertThat(tried).hasSize(50).allSatisfy((to, names) -> assertThat(names).hasSize(1));
@@ -260,13 +258,12 @@ class ZoneSourcesTest {
   @Test
   void why_names_the_node_that_owns_the_source_on_every_node() throws Exception {
     CountDownLatch seen = new CountDownLatch(1);
-    sink.script(
-        point -> {
-          if (point.stage() == SessionStage.DOT) {
-            awaitSeen(seen);
-          }
-          return SinkAction.PROCEED;
-        });
+    sink.script(point -> {
+      if (point.stage() == SessionStage.DOT) {
+        awaitSeen(seen);
+      }
+      return SinkAction.PROCEED;
+    });
     // More deliveries than a node with one connection claims.
     run.queue("narrow.example", 300, zone("narrow"));
     String id = run.lastId;
@@ -307,18 +304,17 @@ class ZoneSourcesTest {
   void the_setting_ipv6_of_a_zone_selects_the_address_families() throws Exception {
     // Each message is delayed, so that nodes open several connections.
     CountDownLatch unreleased = new CountDownLatch(1);
-    sink.script(
-        point -> {
-          if (point.stage() == SessionStage.DOT) {
-            try {
-              boolean released = unreleased.await(100, TimeUnit.MILLISECONDS);
-              assertThat(released).isFalse();
-            } catch (InterruptedException e) {
-              throw new IllegalStateException(e);
-            }
-          }
-          return SinkAction.PROCEED;
-        });
+    sink.script(point -> {
+      if (point.stage() == SessionStage.DOT) {
+        try {
+          boolean released = unreleased.await(100, TimeUnit.MILLISECONDS);
+          assertThat(released).isFalse();
+        } catch (InterruptedException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+      return SinkAction.PROCEED;
+    });
     List<String> zones = List.of("six", "auto", "prefer", "never");
     NodeProcess first = run.cluster.nodes().getFirst();
     // Otherwise, one connection keeps up with the submissions on a busy machine.
@@ -394,12 +390,11 @@ class ZoneSourcesTest {
         "every node has the new document",
         () ->
             run.cluster.nodes().stream()
-                .allMatch(
-                    node ->
-                        run.command(node, "status")
-                            .text()
-                            .lines()
-                            .anyMatch(line -> line.matches("shrinks .* n1:20"))));
+                .allMatch(node ->
+                    run.command(node, "status")
+                        .text()
+                        .lines()
+                        .anyMatch(line -> line.matches("shrinks .* n1:20"))));
     for (int n = 0; n < 4; n++) {
       run.queue("shrunk.example", 50, zone("shrinks"));
     }

@@ -147,10 +147,8 @@ class ClockJumpTest {
   private static boolean isReported(ClusterRun run, NodeProcess observer, NodeProcess node) {
     try {
       return run.cluster.status(observer).getNodesList().stream()
-          .anyMatch(
-              status ->
-                  status.getName().equals(node.id())
-                      && status.getFaultsList().contains("wrong-clock"));
+          .anyMatch(status ->
+              status.getName().equals(node.id()) && status.getFaultsList().contains("wrong-clock"));
     } catch (UnreachableException e) {
       throw new AssertionError("no status from " + observer.id(), e);
     }

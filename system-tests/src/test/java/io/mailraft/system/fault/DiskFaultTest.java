@@ -42,12 +42,11 @@ class DiskFaultTest {
     }
     return random
         .ints(more, 1, 200)
-        .mapToObj(
-            nth ->
-                new Round(
-                    random.nextInt(3) == 0 ? "fsync" : "fdatasync",
-                    random.nextInt(3) == 0 ? 1 + nth / 40 : nth,
-                    random.nextBoolean()))
+        .mapToObj(nth ->
+            new Round(
+                random.nextInt(3) == 0 ? "fsync" : "fdatasync",
+                random.nextInt(3) == 0 ? 1 + nth / 40 : nth,
+                random.nextBoolean()))
         .toList();
   }
 

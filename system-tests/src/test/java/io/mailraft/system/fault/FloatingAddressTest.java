@@ -170,11 +170,10 @@ class FloatingAddressTest {
 
   private void moveDuring(SessionStage stage, String from, String to) throws Exception {
     AtomicBoolean hangs = new AtomicBoolean();
-    sink.script(
-        point ->
-            point.stage() == stage && hangs.compareAndSet(false, true)
-                ? SinkAction.HANG
-                : SinkAction.PROCEED);
+    sink.script(point ->
+        point.stage() == stage && hangs.compareAndSet(false, true)
+            ? SinkAction.HANG
+            : SinkAction.PROCEED);
     String domain = "to-" + to + ".example";
     submit("n1", domain);
     Await.until(ClusterRun.TIMEOUT, "a connection hangs at " + stage, hangs::get);
@@ -275,11 +274,10 @@ class FloatingAddressTest {
             .redirectErrorStream(true)
             .redirectOutput(Path.of("target", "keepalived-" + node.id() + ".log").toFile())
             .start();
-    cleanupStack.push(
-        () -> {
-          process.destroy();
-          var _ = process.onExit().join();
-        });
+    cleanupStack.push(() -> {
+      process.destroy();
+      var _ = process.onExit().join();
+    });
   }
 
   private static String other(String node) {

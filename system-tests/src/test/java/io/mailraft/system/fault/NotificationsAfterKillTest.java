@@ -53,12 +53,10 @@ class NotificationsAfterKillTest {
     try (SmtpSink sink =
             SmtpSink.start(
                 SmtpSink.Options.of(this::received)
-                    .withScript(
-                        point ->
-                            point.stage() == SessionStage.RCPT
-                                    && point.argument().startsWith("unknown")
-                                ? SinkAction.reply("550 5.1.1 No such user")
-                                : SinkAction.PROCEED));
+                    .withScript(point ->
+                        point.stage() == SessionStage.RCPT && point.argument().startsWith("unknown")
+                            ? SinkAction.reply("550 5.1.1 No such user")
+                            : SinkAction.PROCEED));
         LocalCluster cluster =
             LocalCluster.create(
                 LocalCluster.Options.of(3, sink.port()).withSettings(ClusterRun.QUICK_RETRY));
@@ -70,12 +68,11 @@ class NotificationsAfterKillTest {
       for (int session = 0; session < SESSIONS; session++) {
         int first = session;
         sessions.add(
-            clients.submit(
-                () -> {
-                  for (int number = first; number < MESSAGES; number += SESSIONS) {
-                    submit(number, listeners, accepted);
-                  }
-                }));
+            clients.submit(() -> {
+              for (int number = first; number < MESSAGES; number += SESSIONS) {
+                submit(number, listeners, accepted);
+              }
+            }));
       }
       for (int before : new int[] {MESSAGES / 6, MESSAGES / 3}) {
         Await.until(

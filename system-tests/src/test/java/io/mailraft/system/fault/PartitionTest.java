@@ -92,10 +92,9 @@ class PartitionTest {
   private static boolean follows(ClusterRun run, NodeProcess node) {
     try {
       return run.cluster.status(node).getGroupsList().stream()
-          .noneMatch(
-              group ->
-                  group.getName().equals(ClusterRun.SHARD)
-                      && (group.getLeader().isEmpty() || group.getLeader().equals(node.id())));
+          .noneMatch(group ->
+              group.getName().equals(ClusterRun.SHARD)
+                  && (group.getLeader().isEmpty() || group.getLeader().equals(node.id())));
     } catch (UnreachableException e) {
       return false;
     }

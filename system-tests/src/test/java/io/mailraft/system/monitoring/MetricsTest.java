@@ -177,13 +177,12 @@ class MetricsTest {
     page()
         .lines()
         .filter(line -> !line.startsWith("#"))
-        .forEach(
-            line -> {
-              int space = line.lastIndexOf(' ');
-              series.put(
-                  line.substring(0, space),
-                  Double.valueOf(line.substring(space + 1).replace("Inf", "Infinity")));
-            });
+        .forEach(line -> {
+          int space = line.lastIndexOf(' ');
+          series.put(
+              line.substring(0, space),
+              Double.valueOf(line.substring(space + 1).replace("Inf", "Infinity")));
+        });
     return series;
   }
 
@@ -290,12 +289,11 @@ class MetricsTest {
   @Test
   void the_metrics_are_well_formed() throws Exception {
     assertThat(page().lines())
-        .allSatisfy(
-            line ->
-                assertThat(line)
-                    .satisfiesAnyOf(
-                        text -> assertThat(text).matches("# (TYPE|HELP) \\w+ .*"),
-                        text -> assertThat(text).matches(SAMPLE)));
+        .allSatisfy(line ->
+            assertThat(line)
+                .satisfiesAnyOf(
+                    text -> assertThat(text).matches("# (TYPE|HELP) \\w+ .*"),
+                    text -> assertThat(text).matches(SAMPLE)));
   }
 
   @Test
@@ -392,10 +390,9 @@ class MetricsTest {
         "the log has the cancellation",
         () ->
             lines()
-                .anyMatch(
-                    line ->
-                        line.contains("\"message\":\"cancelled\"")
-                            && line.contains(acceptedId)
-                            && line.contains("\"by\":\"cancelled by ")));
+                .anyMatch(line ->
+                    line.contains("\"message\":\"cancelled\"")
+                        && line.contains(acceptedId)
+                        && line.contains("\"by\":\"cancelled by ")));
   }
 }

@@ -56,14 +56,13 @@ class GreedySmtpClientsTest {
         Socket greedy = new Socket(node.smtp().getAddress(), node.smtp().getPort())) {
       OutputStream out = greedy.getOutputStream();
       var _ =
-          threads.submit(
-              () -> {
-                while (!greedy.isClosed()) {
-                  out.write(endlessLine);
-                  sent.incrementAndGet();
-                }
-                return sent.get();
-              });
+          threads.submit(() -> {
+            while (!greedy.isClosed()) {
+              out.write(endlessLine);
+              sent.incrementAndGet();
+            }
+            return sent.get();
+          });
       Await.until(ClusterRun.TIMEOUT, "the node reads the line", () -> sent.get() > 20);
       for (int i = 0; i < 10; i++) {
         submit();

@@ -59,10 +59,8 @@ final class SimulatedCluster implements AutoCloseable {
       String settings =
           Files.readAllLines(node.configFile()).stream()
               .filter(line -> !line.startsWith("zones:"))
-              .map(
-                  line ->
-                      line.replace(
-                          "addresses: [127.0.0.1]", "addresses: " + addresses.get(node.id())))
+              .map(line ->
+                  line.replace("addresses: [127.0.0.1]", "addresses: " + addresses.get(node.id())))
               .collect(Collectors.joining("\n"));
       Files.writeString(
           node.configFile(),

@@ -218,10 +218,9 @@ final class WarmUpSimulation {
         "the steps of day " + day + " are decided",
         () ->
             warmUps().stream()
-                .allMatch(
-                    each ->
-                        each.getState().equals("complete")
-                            || (each.getDay().equals(date) && !each.getDecision().isEmpty())));
+                .allMatch(each ->
+                    each.getState().equals("complete")
+                        || (each.getDay().equals(date) && !each.getDecision().isEmpty())));
     for (WarmUpStatus each : warmUps()) {
       System.out.printf(
           "day %d: %s %s, limit %d: %s%n",

@@ -87,11 +87,10 @@ final class BacktrackingRule {
   /** Returns the exemptions that no class needs. */
   static List<Exemption> unused(String root, List<Exemption> exemptions, JavaClasses classes) {
     return exemptions.stream()
-        .filter(
-            exemption ->
-                classes.stream()
-                    .filter(type -> exemption.covers(root, type))
-                    .allMatch(type -> uses(type).findAny().isEmpty()))
+        .filter(exemption ->
+            classes.stream()
+                .filter(type -> exemption.covers(root, type))
+                .allMatch(type -> uses(type).findAny().isEmpty()))
         .toList();
   }
 

@@ -276,18 +276,17 @@ final class ModuleRules {
   /** Returns the rules for imports of libraries. */
   static List<ArchRule> libraries(String root) {
     return LIBRARY_OWNERS.stream()
-        .<ArchRule>map(
-            library ->
-                noClasses()
-                    .that()
-                    .resideInAPackage(root + "..")
-                    .and()
-                    .resideOutsideOfPackage(root + "." + library.module() + "..")
-                    .should()
-                    .dependOnClassesThat()
-                    .resideInAPackage(library.library())
-                    .because(library.because())
-                    .allowEmptyShould(true))
+        .<ArchRule>map(library ->
+            noClasses()
+                .that()
+                .resideInAPackage(root + "..")
+                .and()
+                .resideOutsideOfPackage(root + "." + library.module() + "..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(library.library())
+                .because(library.because())
+                .allowEmptyShould(true))
         .toList();
   }
 

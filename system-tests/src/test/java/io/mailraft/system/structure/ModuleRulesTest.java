@@ -98,15 +98,12 @@ final class ModuleRulesTest {
     List<Set<String>> cycles =
         ClassCycles.find(PROGRAM.stream().filter(type -> inPackage(type, "delivery")).toList());
     assertThat(cycles)
-        .allSatisfy(
-            cycle -> {
-              assertThat(cycle).hasSizeLessThanOrEqualTo(3);
-              assertThat(
-                      cycle.stream()
-                          .map(name -> name.substring(0, name.lastIndexOf('.')))
-                          .distinct())
-                  .hasSize(1);
-            });
+        .allSatisfy(cycle -> {
+          assertThat(cycle).hasSizeLessThanOrEqualTo(3);
+          assertThat(
+                  cycle.stream().map(name -> name.substring(0, name.lastIndexOf('.'))).distinct())
+              .hasSize(1);
+        });
   }
 
   @Test

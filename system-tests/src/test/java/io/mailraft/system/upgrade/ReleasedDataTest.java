@@ -188,17 +188,13 @@ class ReleasedDataTest {
 
   private SmtpSink sink(SinkScript script) throws IOException {
     return SmtpSink.start(
-        SmtpSink.Options.of(
-                received ->
-                    TestMessage.seen(received.content())
-                        .ifPresent(
-                            seen ->
-                                received
-                                    .recipients()
-                                    .forEach(
-                                        recipient ->
-                                            arrived.add(
-                                                line(seen.id(), recipient, seen.bodySha256())))))
+        SmtpSink.Options.of(received ->
+                TestMessage.seen(received.content())
+                    .ifPresent(seen ->
+                        received
+                            .recipients()
+                            .forEach(recipient ->
+                                arrived.add(line(seen.id(), recipient, seen.bodySha256())))))
             .withScript(script));
   }
 

@@ -39,10 +39,8 @@ class SeededBugTest {
   @Test
   void a_bug_that_does_not_fit_is_rejected() throws Exception {
     byte[] other = bytes("java.lang.Object");
-    assertThatThrownBy(
-            () ->
-                BytecodePatch.apply(
-                    SeededBug.IGNORE_LEASE, other, ClassLoader.getSystemClassLoader()))
+    assertThatThrownBy(() ->
+            BytecodePatch.apply(SeededBug.IGNORE_LEASE, other, ClassLoader.getSystemClassLoader()))
         .hasMessageContaining("ignore-lease does not fit the code")
         .hasMessageContaining("alive");
   }

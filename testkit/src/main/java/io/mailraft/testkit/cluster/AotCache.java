@@ -50,10 +50,9 @@ final class AotCache {
         .filter(name -> !name.isEmpty())
         .map(Path::of)
         .filter(_ -> classes.stream().allMatch(Files::isRegularFile))
-        .filter(
-            file ->
-                USABLE.computeIfAbsent(
-                    file, cache -> isFresh(cache, classes) || create(cache, classes, launcher)))
+        .filter(file ->
+            USABLE.computeIfAbsent(
+                file, cache -> isFresh(cache, classes) || create(cache, classes, launcher)))
         .map(file -> List.of(ONE_COMPILER, "-XX:AOTCache=" + file))
         .orElse(List.of(ONE_COMPILER));
   }

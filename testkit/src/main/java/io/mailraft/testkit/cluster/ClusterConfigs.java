@@ -29,10 +29,9 @@ final class ClusterConfigs {
       throws IOException {
     String peers =
         members.stream()
-            .map(
-                node ->
-                    "%s: \"%s:%d\""
-                        .formatted(node.id(), node.environment().address(), node.raft().getPort()))
+            .map(node ->
+                "%s: \"%s:%d\""
+                    .formatted(node.id(), node.environment().address(), node.raft().getPort()))
             .collect(Collectors.joining(", ", "{ ", " }"));
     List<String> settings =
         new ArrayList<>(List.of("name: local", "shards: " + options.shards(), "peers: " + peers));

@@ -173,10 +173,9 @@ public final class DeliveryLedger {
 
   private Entry entry(TestMessage testMessage) {
     return Optional.ofNullable(entries.get(testMessage.id()))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "message was not recorded before its submission: " + testMessage.id()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "message was not recorded before its submission: " + testMessage.id()));
   }
 
   private void error(String text) {
@@ -256,10 +255,8 @@ public final class DeliveryLedger {
         if (extraCopies > explainedCopies) {
           unexplainedDuplicates += extraCopies - explainedCopies;
           error =
-              error.or(
-                  () ->
-                      Optional.of(
-                          "duplicate without a matching fault: " + entry.id + " " + copies));
+              error.or(() ->
+                  Optional.of("duplicate without a matching fault: " + entry.id + " " + copies));
         }
       }
     }

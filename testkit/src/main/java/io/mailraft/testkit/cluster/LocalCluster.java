@@ -447,9 +447,8 @@ public final class LocalCluster implements AutoCloseable {
   private boolean leads(NodeProcess node, String group) {
     try {
       return status(node).getGroupsList().stream()
-          .anyMatch(
-              (GroupStatus state) ->
-                  state.getName().equals(group) && state.getLeader().equals(node.id()));
+          .anyMatch((GroupStatus state) ->
+              state.getName().equals(group) && state.getLeader().equals(node.id()));
     } catch (UnreachableException e) {
       // The node is starting or stopping. The caller checks again.
       return false;
@@ -469,10 +468,8 @@ public final class LocalCluster implements AutoCloseable {
       StatusResponse status = status(node);
       return status.getReady()
           && status.getZonesList().stream()
-              .allMatch(
-                  (ZoneStatus zone) ->
-                      zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld()
-                          == 0);
+              .allMatch((ZoneStatus zone) ->
+                  zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld() == 0);
     } catch (UnreachableException e) {
       // The node is starting or stopping. The caller checks again.
       return false;

@@ -34,24 +34,24 @@ public final class PostfixProcess implements AutoCloseable {
 
   private static final String SERVICES =
       """
-   pickup unix n - n 60 1 pickup
-   cleanup unix n - n - 0 cleanup
-   qmgr unix n - n 300 1 qmgr
-   rewrite unix - - n - - trivial-rewrite
-   bounce unix - - n - 0 bounce
-   defer unix - - n - 0 bounce
-   trace unix - - n - 0 bounce
-   flush unix n - n - 0 flush
-   proxymap unix - - n - - proxymap
-   smtp unix - - n - - smtp
-   relay unix - - n - - smtp
-   error unix - - n - - error
-   retry unix - - n - - error
-   anvil unix - - n - 1 anvil
-   scache unix - - n - 1 scache
-   tlsmgr unix - - n - 1 tlsmgr
-   postlog unix-dgram n - n - 1 postlogd
-   """;
+      pickup unix n - n 60 1 pickup
+      cleanup unix n - n - 0 cleanup
+      qmgr unix n - n 300 1 qmgr
+      rewrite unix - - n - - trivial-rewrite
+      bounce unix - - n - 0 bounce
+      defer unix - - n - 0 bounce
+      trace unix - - n - 0 bounce
+      flush unix n - n - 0 flush
+      proxymap unix - - n - - proxymap
+      smtp unix - - n - - smtp
+      relay unix - - n - - smtp
+      error unix - - n - - error
+      retry unix - - n - - error
+      anvil unix - - n - 1 anvil
+      scache unix - - n - 1 scache
+      tlsmgr unix - - n - 1 tlsmgr
+      postlog unix-dgram n - n - 1 postlogd
+      """;
 
   private final Path log;
   private final int port;
@@ -78,23 +78,23 @@ public final class PostfixProcess implements AutoCloseable {
         Files.writeString(
             directory.resolve("main.cf"),
             """
-    compatibility_level = 3.6
-    queue_directory = %1$s/queue
-    data_directory = %1$s/data
-    maillog_file = %2$s
-    maillog_file_prefixes = %1$s
-    myhostname = relay.example.com
-    mydestination =
-    alias_maps =
-    inet_interfaces = 127.0.0.1
-    inet_protocols = ipv4
-    mynetworks = 127.0.0.0/8
-    smtpd_error_sleep_time = 0
-    in_flow_delay = 0
-    queue_minfree = 0
-    smtp_connection_cache_on_demand = no
-    smtp_tls_CApath =
-    """
+            compatibility_level = 3.6
+            queue_directory = %1$s/queue
+            data_directory = %1$s/data
+            maillog_file = %2$s
+            maillog_file_prefixes = %1$s
+            myhostname = relay.example.com
+            mydestination =
+            alias_maps =
+            inet_interfaces = 127.0.0.1
+            inet_protocols = ipv4
+            mynetworks = 127.0.0.0/8
+            smtpd_error_sleep_time = 0
+            in_flow_delay = 0
+            queue_minfree = 0
+            smtp_connection_cache_on_demand = no
+            smtp_tls_CApath =
+            """
                     .formatted(directory, log)
                 + settings);
     // Postfix waits for settings that were written a moment ago.

@@ -163,14 +163,13 @@ public final class Application implements AutoCloseable {
     if (threads.isShutdown()) {
       return;
     }
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   private void submitInTurn() throws InterruptedException {
@@ -234,13 +233,11 @@ public final class Application implements AutoCloseable {
   /** Makes one attempt to cancel a message. Returns whether all its deliveries have ended. */
   private boolean cancelAll(String id) {
     return changeAll(id, "cancel")
-        .filter(
-            deliveries ->
-                deliveries.stream()
-                    .allMatch(
-                        delivery ->
-                            delivery.getState().equals("cancelled")
-                                || delivery.getResult().equals("ended")))
+        .filter(deliveries ->
+            deliveries.stream()
+                .allMatch(delivery ->
+                    delivery.getState().equals("cancelled")
+                        || delivery.getResult().equals("ended")))
         .isPresent();
   }
 
@@ -280,14 +277,13 @@ public final class Application implements AutoCloseable {
       inProgress.release();
       return;
     }
-    execute(
-        () -> {
-          try {
-            send(kind);
-          } finally {
-            inProgress.release();
-          }
-        });
+    execute(() -> {
+      try {
+        send(kind);
+      } finally {
+        inProgress.release();
+      }
+    });
   }
 
   private void send(MailKind kind) throws InterruptedException {
@@ -366,33 +362,32 @@ public final class Application implements AutoCloseable {
       boolean ready,
       boolean hasKey,
       Consumer<SickNodeCheck.Probe> results) {
-    execute(
-        () -> {
-          Submission submission = new Submission(kind, hasKey);
-          MailRecord record = submission.record;
-          long sentNanos = System.nanoTime();
-          Optional<String> accepted = submission.attempt(node);
-          results.accept(
-              new SickNodeCheck.Probe(
-                  node.id(),
-                  sentNanos,
-                  System.nanoTime(),
-                  accepted.isPresent(),
-                  ready,
-                  record::arrivedNanos));
-          while (!record.awaitArrival(PATIENCE)) {
-            if (!probing && inProgress.tryAcquire()) {
-              try {
-                // The default retry would come after five minutes.
-                var _ = change(submission.repeatUntilAccepted(), "retry");
-              } finally {
-                inProgress.release();
-              }
-            }
+    execute(() -> {
+      Submission submission = new Submission(kind, hasKey);
+      MailRecord record = submission.record;
+      long sentNanos = System.nanoTime();
+      Optional<String> accepted = submission.attempt(node);
+      results.accept(
+          new SickNodeCheck.Probe(
+              node.id(),
+              sentNanos,
+              System.nanoTime(),
+              accepted.isPresent(),
+              ready,
+              record::arrivedNanos));
+      while (!record.awaitArrival(PATIENCE)) {
+        if (!probing && inProgress.tryAcquire()) {
+          try {
+            // The default retry would come after five minutes.
+            var _ = change(submission.repeatUntilAccepted(), "retry");
+          } finally {
+            inProgress.release();
           }
-          // A probe that has arrived was stored, even if its response was lost.
-          ledger.accepted(submission.message);
-        });
+        }
+      }
+      // A probe that has arrived was stored, even if its response was lost.
+      ledger.accepted(submission.message);
+    });
   }
 
   /** Requests for one message. */

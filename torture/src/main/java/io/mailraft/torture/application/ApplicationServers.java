@@ -117,10 +117,9 @@ public final class ApplicationServers implements AutoCloseable {
   String document(String defaultZone, int revision) {
     String pool =
         network.nodes().stream()
-            .map(
-                node ->
-                    "{ address: %s, name: %s }"
-                        .formatted(poolAddresses.get(node), Receivers.poolName(node, revision)))
+            .map(node ->
+                "{ address: %s, name: %s }"
+                    .formatted(poolAddresses.get(node), Receivers.poolName(node, revision)))
             .collect(Collectors.joining(", "));
     String port = "port: " + receivers.port();
     String retry = "receivers: { default: { retry: [2s] } }";

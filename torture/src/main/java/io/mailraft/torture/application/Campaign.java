@@ -64,8 +64,8 @@ final class Campaign {
 
   private static String json(String senderDomain, String priority, Stream<String> users) {
     return """
-        {"from": "news@%s", "bcc": [%s], "subject": "torture", "text": "News", "queuePriority": "%s"}
-        """
+    {"from": "news@%s", "bcc": [%s], "subject": "torture", "text": "News", "queuePriority": "%s"}
+    """
         .formatted(
             senderDomain,
             users.map(user -> "\"" + user + "@" + DOMAIN + "\"").collect(Collectors.joining(", ")),
@@ -116,11 +116,10 @@ final class Campaign {
    * ahead of them.
    */
   synchronized void report(FairnessCheck check) {
-    accepted.forEach(
-        (kind, before) -> {
-          if (isDecided(kind) && RECIPIENTS - before > FairnessCheck.WAIT_DELIVERIES_MAX) {
-            check.onWaited(kind, waited(kind));
-          }
-        });
+    accepted.forEach((kind, before) -> {
+      if (isDecided(kind) && RECIPIENTS - before > FairnessCheck.WAIT_DELIVERIES_MAX) {
+        check.onWaited(kind, waited(kind));
+      }
+    });
   }
 }

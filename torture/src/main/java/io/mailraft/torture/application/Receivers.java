@@ -244,10 +244,9 @@ final class Receivers implements AutoCloseable {
     boolean correct =
         pooled
             ? poolAddresses.entrySet().stream()
-                .anyMatch(
-                    owner ->
-                        owner.getValue().equals(source)
-                            && received.helo().startsWith(owner.getKey() + ".pool"))
+                .anyMatch(owner ->
+                    owner.getValue().equals(source)
+                        && received.helo().startsWith(owner.getKey() + ".pool"))
             : !poolAddresses.containsValue(source);
     if (!correct || source.equals(proxyAddress) != (kind == MailKind.PROXIED_PROBE)) {
       violations.add(

@@ -54,17 +54,16 @@ public final class FairnessCheck {
   /** Runs the check, and returns the numbers for the log. Call this method once. */
   public synchronized String checkEnd() {
     List<String> results = new ArrayList<>();
-    messages.forEach(
-        (kind, count) -> {
-          int lateCount = late.getOrDefault(kind, 0);
-          String result =
-              "%d of %d messages %s waited for more than %d deliveries of a campaign"
-                  .formatted(lateCount, count, kind.description, WAIT_DELIVERIES_MAX);
-          results.add(result);
-          if (count >= MESSAGES_MIN && 100 * lateCount >= LATE_PERCENT_MIN * count) {
-            violations.add(Check.FAIR, result);
-          }
-        });
+    messages.forEach((kind, count) -> {
+      int lateCount = late.getOrDefault(kind, 0);
+      String result =
+          "%d of %d messages %s waited for more than %d deliveries of a campaign"
+              .formatted(lateCount, count, kind.description, WAIT_DELIVERIES_MAX);
+      results.add(result);
+      if (count >= MESSAGES_MIN && 100 * lateCount >= LATE_PERCENT_MIN * count) {
+        violations.add(Check.FAIR, result);
+      }
+    });
     return results.isEmpty() ? "no campaign was measured" : String.join("; ", results);
   }
 }

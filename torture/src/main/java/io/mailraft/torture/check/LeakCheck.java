@@ -119,20 +119,19 @@ public final class LeakCheck {
   /** Returns a finding for each node that exceeded a limit. */
   public List<CheckFailure> findings() {
     List<CheckFailure> findings = new ArrayList<>();
-    peakByNode.forEach(
-        (node, usage) -> {
-          if (!usage.max(limits).equals(limits)) {
-            findings.add(
-                new CheckFailure(
-                    Check.LEAKS,
-                    node
-                        + " used "
-                        + describe(usage)
-                        + "; the limits are "
-                        + describe(limits)
-                        + filesAboveLimit.getOrDefault(node, "")));
-          }
-        });
+    peakByNode.forEach((node, usage) -> {
+      if (!usage.max(limits).equals(limits)) {
+        findings.add(
+            new CheckFailure(
+                Check.LEAKS,
+                node
+                    + " used "
+                    + describe(usage)
+                    + "; the limits are "
+                    + describe(limits)
+                    + filesAboveLimit.getOrDefault(node, "")));
+      }
+    });
     return findings;
   }
 

@@ -417,14 +417,13 @@ public final class OutcomeLedger {
     return String.join(
         ", ",
         outcomes.stream()
-            .map(
-                outcome ->
-                    "%s by %s%s at +%.3f s"
-                        .formatted(
-                            outcome.delivered() ? "delivered" : "rejected",
-                            outcome.node(),
-                            outcome.replied() ? "" : " without a reply",
-                            (outcome.nanos() - first) / 1e9))
+            .map(outcome ->
+                "%s by %s%s at +%.3f s"
+                    .formatted(
+                        outcome.delivered() ? "delivered" : "rejected",
+                        outcome.node(),
+                        outcome.replied() ? "" : " without a reply",
+                        (outcome.nanos() - first) / 1e9))
             .toList());
   }
 }

@@ -97,18 +97,16 @@ public final class ReplicaCheck {
           String.join(
               ", ",
               status.getZonesList().stream()
-                  .filter(
-                      zone ->
-                          zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld()
-                              != 0)
-                  .map(
-                      zone ->
-                          "%d queued, %d active, %d deferred, %d held"
-                              .formatted(
-                                  zone.getQueued(),
-                                  zone.getActive(),
-                                  zone.getDeferred(),
-                                  zone.getHeld()))
+                  .filter(zone ->
+                      zone.getQueued() + zone.getActive() + zone.getDeferred() + zone.getHeld()
+                          != 0)
+                  .map(zone ->
+                      "%d queued, %d active, %d deferred, %d held"
+                          .formatted(
+                              zone.getQueued(),
+                              zone.getActive(),
+                              zone.getDeferred(),
+                              zone.getHeld()))
                   .toList());
       return zones.isEmpty() ? Optional.empty() : Optional.of(node.id() + " has " + zones);
     } catch (UnreachableException e) {
@@ -120,19 +118,18 @@ public final class ReplicaCheck {
     return String.join(
         ", ",
         response.getReplicasList().stream()
-            .map(
-                replica ->
-                    replica.getGroup()
-                        + "/"
-                        + replica.getNode()
-                        + " at "
-                        + replica.getIndex()
-                        + " "
-                        + (replica.getError().isEmpty()
-                            ? replica
-                                .getDigest()
-                                .substring(0, Math.min(12, replica.getDigest().length()))
-                            : replica.getError()))
+            .map(replica ->
+                replica.getGroup()
+                    + "/"
+                    + replica.getNode()
+                    + " at "
+                    + replica.getIndex()
+                    + " "
+                    + (replica.getError().isEmpty()
+                        ? replica
+                            .getDigest()
+                            .substring(0, Math.min(12, replica.getDigest().length()))
+                        : replica.getError()))
             .toList());
   }
 }

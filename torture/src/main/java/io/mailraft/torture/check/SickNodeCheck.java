@@ -224,11 +224,10 @@ public final class SickNodeCheck {
   private long slowestDelivery(long endNanos) {
     return probes.stream()
         .filter(Probe::accepted)
-        .mapToLong(
-            probe ->
-                Math.min(
-                    endNanos - probe.answeredNanos(),
-                    probe.arrivedNanos().get().orElse(endNanos) - probe.answeredNanos()))
+        .mapToLong(probe ->
+            Math.min(
+                endNanos - probe.answeredNanos(),
+                probe.arrivedNanos().get().orElse(endNanos) - probe.answeredNanos()))
         .reduce(0, Math::max);
   }
 

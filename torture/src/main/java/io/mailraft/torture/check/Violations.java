@@ -17,12 +17,11 @@ public final class Violations {
   /** Returns one finding for each violated check. */
   public synchronized List<CheckFailure> findings() {
     return examples.entrySet().stream()
-        .map(
-            example -> {
-              int more = counts.getOrDefault(example.getKey(), 1) - 1;
-              return new CheckFailure(
-                  example.getKey(), example.getValue() + (more > 0 ? "; " + more + " more" : ""));
-            })
+        .map(example -> {
+          int more = counts.getOrDefault(example.getKey(), 1) - 1;
+          return new CheckFailure(
+              example.getKey(), example.getValue() + (more > 0 ? "; " + more + " more" : ""));
+        })
         .toList();
   }
 }

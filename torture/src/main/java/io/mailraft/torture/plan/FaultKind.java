@@ -277,10 +277,9 @@ public enum FaultKind {
           Arrays.stream(values())
               .filter(fault -> fault.label().equals(label.strip()))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "unknown fault \"" + label.strip() + "\"; known faults: " + labels())));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "unknown fault \"" + label.strip() + "\"; known faults: " + labels())));
     }
     return found;
   }

@@ -231,67 +231,62 @@ public enum SeededBug {
      * already complete, for example a rejection.
      */
     static void completeAtOnce(CodeBuilder code) {
-      code.block(
-          block ->
-              block
-                  .dup()
-                  .invokevirtual(FUTURE, "isDone", RETURNS_BOOLEAN)
-                  .ifne(block.breakLabel())
-                  .aload(block.parameterSlot(0))
-                  .invokevirtual(RECORD, "hasStoreMessage", RETURNS_BOOLEAN)
-                  .ifeq(block.breakLabel())
-                  .pop()
-                  .new_(ACCEPTED)
-                  .dup()
-                  .lconst_0()
-                  .lconst_0()
-                  .invokespecial(
-                      ACCEPTED,
-                      ConstantDescs.INIT_NAME,
-                      MethodTypeDesc.of(
-                          ConstantDescs.CD_void, ConstantDescs.CD_long, ConstantDescs.CD_long))
-                  .invokestatic(
-                      FUTURE,
-                      "completedFuture",
-                      MethodTypeDesc.of(FUTURE, ConstantDescs.CD_Object)));
+      code.block(block ->
+          block
+              .dup()
+              .invokevirtual(FUTURE, "isDone", RETURNS_BOOLEAN)
+              .ifne(block.breakLabel())
+              .aload(block.parameterSlot(0))
+              .invokevirtual(RECORD, "hasStoreMessage", RETURNS_BOOLEAN)
+              .ifeq(block.breakLabel())
+              .pop()
+              .new_(ACCEPTED)
+              .dup()
+              .lconst_0()
+              .lconst_0()
+              .invokespecial(
+                  ACCEPTED,
+                  ConstantDescs.INIT_NAME,
+                  MethodTypeDesc.of(
+                      ConstantDescs.CD_void, ConstantDescs.CD_long, ConstantDescs.CD_long))
+              .invokestatic(
+                  FUTURE, "completedFuture", MethodTypeDesc.of(FUTURE, ConstantDescs.CD_Object)));
     }
 
     static void dropDelivered(CodeBuilder code) {
       int outcome = code.parameterSlot(2);
-      code.block(
-          block ->
-              block
-                  .aload(outcome)
-                  .invokevirtual(OUTCOME, "getKind", MethodTypeDesc.of(KIND))
-                  .getstatic(KIND, "DELIVERED", KIND)
-                  .if_acmpne(block.breakLabel())
-                  .invokestatic(AGENT, "drops", RETURNS_BOOLEAN)
-                  .ifeq(block.breakLabel())
-                  .return_());
+      code.block(block ->
+          block
+              .aload(outcome)
+              .invokevirtual(OUTCOME, "getKind", MethodTypeDesc.of(KIND))
+              .getstatic(KIND, "DELIVERED", KIND)
+              .if_acmpne(block.breakLabel())
+              .invokestatic(AGENT, "drops", RETURNS_BOOLEAN)
+              .ifeq(block.breakLabel())
+              .return_());
     }
 
     /** Changes a byte of the returned chunk, which is on the stack. */
     static void changeByte(CodeBuilder code) {
-      code.block(
-          block ->
-              block
-                  .dup()
-                  .arraylength()
-                  .bipush(7)
-                  .iand()
-                  .iconst_1()
-                  .if_icmpne(block.breakLabel())
-                  .dup()
-                  .dup()
-                  .arraylength()
-                  .iconst_1()
-                  .isub()
-                  .dup2()
-                  .baload()
-                  .iconst_1()
-                  .ixor()
-                  .i2b()
-                  .bastore());
+      code.block(block ->
+          block
+              .dup()
+              .arraylength()
+              .bipush(7)
+              .iand()
+              .iconst_1()
+              .if_icmpne(block.breakLabel())
+              .dup()
+              .dup()
+              .arraylength()
+              .iconst_1()
+              .isub()
+              .dup2()
+              .baload()
+              .iconst_1()
+              .ixor()
+              .i2b()
+              .bastore());
     }
 
     /** Replaces the position in the log, which is on the stack, by the time of this machine. */
@@ -395,10 +390,9 @@ public enum SeededBug {
     return Arrays.stream(values())
         .filter(seededBug -> seededBug.label().equals(label))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown seeded bug \"" + label + "\"; known bugs: " + labels()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown seeded bug \"" + label + "\"; known bugs: " + labels()));
   }
 
   /** Returns all names, separated by commas. */

@@ -83,9 +83,8 @@ class OutcomeLedgerTest {
 
   private void notified(String messageId, List<String> about) {
     StringBuilder text = new StringBuilder("Message-ID: " + messageId + "\r\n\r\n");
-    about.forEach(
-        recipient ->
-            text.append("\r\nFinal-Recipient: rfc822; " + recipient + "\r\nAction: failed\r\n"));
+    about.forEach(recipient ->
+        text.append("\r\nFinal-Recipient: rfc822; " + recipient + "\r\nAction: failed\r\n"));
     ledger.notified(testMessage.id(), text.toString().getBytes(StandardCharsets.US_ASCII));
   }
 

@@ -406,14 +406,13 @@ class NodeNetworkTest {
   private static void echo(Socket socket, byte[] sent) throws Exception {
     Thread writer =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    socket.getOutputStream().write(sent);
-                  } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                socket.getOutputStream().write(sent);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            });
     assertThat(socket.getInputStream().readNBytes(sent.length)).isEqualTo(sent);
     writer.join();
   }

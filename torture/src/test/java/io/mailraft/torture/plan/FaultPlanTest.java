@@ -101,9 +101,8 @@ class FaultPlanTest {
     assertThat(seen.size()).isGreaterThan(ALL.size() / 2);
     Set<FaultKind> all = EnumSet.noneOf(FaultKind.class);
     plan.rounds()
-        .forEach(
-            round ->
-                round.faultInjections().forEach(faultInjection -> all.add(faultInjection.fault())));
+        .forEach(round ->
+            round.faultInjections().forEach(faultInjection -> all.add(faultInjection.fault())));
     assertThat(all).isEqualTo(ALL);
   }
 
@@ -153,10 +152,9 @@ class FaultPlanTest {
         .hasToString("kill 2 followers of shard-0 after 0.0 s for 1.0 s");
     assertThat(FaultInjection.ofNodes(FaultKind.WIPE, 1_000, 2))
         .hasToString("wipe n2 after 0.0 s for 1.0 s");
-    assertThatThrownBy(
-            () ->
-                new FaultInjection(
-                    FaultKind.KILL, List.of(1), FaultInjection.NONE, 1, 0, 1_000, Optional.empty()))
+    assertThatThrownBy(() ->
+            new FaultInjection(
+                FaultKind.KILL, List.of(1), FaultInjection.NONE, 1, 0, 1_000, Optional.empty()))
         .hasMessageContaining("followers");
   }
 

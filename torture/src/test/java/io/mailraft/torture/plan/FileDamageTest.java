@@ -67,11 +67,10 @@ class FileDamageTest {
       throws IOException {
     FileDamage.Result apply = new FileDamage(kind, cut, running).apply(data);
     Map<String, byte[]> after = contents();
-    before.forEach(
-        (name, content) ->
-            assertThat(!Arrays.equals(content, after.get(name)))
-                .as("%s is damaged", name)
-                .isEqualTo(apply.files().contains(name)));
+    before.forEach((name, content) ->
+        assertThat(!Arrays.equals(content, after.get(name)))
+            .as("%s is damaged", name)
+            .isEqualTo(apply.files().contains(name)));
     return apply;
   }
 

@@ -20,12 +20,11 @@ public final class TxtRecord {
       record.append(" \"");
       text.substring(from, end)
           .chars()
-          .forEach(
-              c ->
-                  record.append(
-                      c < ' ' || c > '~' || c == '"' || c == '\\'
-                          ? "\\%03d".formatted(c)
-                          : Character.toString(c)));
+          .forEach(c ->
+              record.append(
+                  c < ' ' || c > '~' || c == '"' || c == '\\'
+                      ? "\\%03d".formatted(c)
+                      : Character.toString(c)));
       record.append('"');
     }
     return record.toString();

@@ -272,12 +272,11 @@ public final class ConnectionLimits {
   /** Returns the number of connections by limit, without unused limits. */
   public synchronized Map<String, Integer> open() {
     Map<String, Integer> open = new HashMap<>();
-    counters.forEach(
-        (name, counted) -> {
-          if (counted.open > 0) {
-            open.put(name, counted.open);
-          }
-        });
+    counters.forEach((name, counted) -> {
+      if (counted.open > 0) {
+        open.put(name, counted.open);
+      }
+    });
     return open;
   }
 }

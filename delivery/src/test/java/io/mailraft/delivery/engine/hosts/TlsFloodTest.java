@@ -121,13 +121,12 @@ final class TlsFloodTest {
     try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(received::add));
         Rig rig = rig(sink.port())) {
       FutureTask<Boolean> flood =
-          new FutureTask<>(
-              () -> {
-                try (Socket socket = hostile.accept()) {
-                  return isCutOff(
-                      FLOOD_BYTES / record.length, () -> socket.getOutputStream().write(record));
-                }
-              });
+          new FutureTask<>(() -> {
+            try (Socket socket = hostile.accept()) {
+              return isCutOff(
+                  FLOOD_BYTES / record.length, () -> socket.getOutputStream().write(record));
+            }
+          });
       Thread.ofPlatform().daemon().start(flood);
       assertThat(rig.deliver(rig.message("rcpt@to.example")).getFirst())
           .isInstanceOf(Outcome.Delivered.class);

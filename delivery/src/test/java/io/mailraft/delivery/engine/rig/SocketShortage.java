@@ -28,10 +28,9 @@ public final class SocketShortage {
     try (SmtpSink sink = SmtpSink.start(SmtpSink.Options.of(message -> {}));
         Rig rig = Rig.to(sink.port()).messagesMax(1).start()) {
       expect(rig.deliverOne() instanceof Outcome.Delivered, "before the shortage");
-      until(
-          () ->
-              rig.registry.get("mailraft.delivery.connections.open").gauge().value() == 0
-                  && sink.openConnections() == 0);
+      until(() ->
+          rig.registry.get("mailraft.delivery.connections.open").gauge().value() == 0
+              && sink.openConnections() == 0);
       ArrayDeque<Closeable> files = takeAll();
       rig.engine.offer(rig.message("rcpt@to.example"));
       until(() -> missed(rig) > 0);

@@ -71,11 +71,10 @@ public final class TokenCounter implements SendPermits, AutoCloseable {
     long now = System.nanoTime();
     return counters.stream()
         .map(this::bucket)
-        .allMatch(
-            bucket -> {
-              bucket.fill(now);
-              return bucket.tokens >= 1;
-            });
+        .allMatch(bucket -> {
+          bucket.fill(now);
+          return bucket.tokens >= 1;
+        });
   }
 
   private Bucket bucket(String name) {

@@ -35,12 +35,11 @@ final class KeepAliveProbes {
     }
     ChannelConfig config = pipeline.channel().config();
     config.setOption(ChannelOption.SO_KEEPALIVE, true);
-    TcpKeepAlive.OPTIONS.forEach(
-        (option, value) -> {
-          if (!config.setOption(Objects.requireNonNull(EPOLL_OPTIONS.get(option)), value)) {
-            // Armeria uses NIO if it cannot load the native transport.
-            config.setOption(NioChannelOption.of(option), value);
-          }
-        });
+    TcpKeepAlive.OPTIONS.forEach((option, value) -> {
+      if (!config.setOption(Objects.requireNonNull(EPOLL_OPTIONS.get(option)), value)) {
+        // Armeria uses NIO if it cannot load the native transport.
+        config.setOption(NioChannelOption.of(option), value);
+      }
+    });
   }
 }

@@ -60,11 +60,10 @@ public final class LingeringClose extends ChannelDuplexHandler {
     context
         .channel()
         .closeFuture()
-        .addListener(
-            _ -> {
-              timer.cancel(false);
-              promise.trySuccess();
-            });
+        .addListener(_ -> {
+          timer.cancel(false);
+          promise.trySuccess();
+        });
   }
 
   @Override

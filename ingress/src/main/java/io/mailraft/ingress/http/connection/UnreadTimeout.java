@@ -50,11 +50,10 @@ final class UnreadTimeout extends ChannelOutboundHandlerAdapter {
             message,
             promise
                 .unvoid()
-                .addListener(
-                    _ -> {
-                      unsent--;
-                      stalled = stalled && !isContent;
-                    }));
+                .addListener(_ -> {
+                  unsent--;
+                  stalled = stalled && !isContent;
+                }));
   }
 
   private void check(ChannelPipeline pipeline) {

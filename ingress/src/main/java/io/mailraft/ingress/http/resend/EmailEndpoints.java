@@ -134,18 +134,17 @@ final class EmailEndpoints {
                 + row.getValue().stream()
                     .mapToInt(listed -> listed.delivery().getSerializedSize())
                     .sum());
-    exchange.jsonStream(
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("object", "list");
-          json.writeBooleanField("has_more", found.size() > limit);
-          json.writeArrayFieldStart("data");
-          for (Map.Entry<MessageSummary, List<ListedDelivery>> row : shown.entrySet()) {
-            write(json, row.getKey(), row.getValue());
-          }
-          json.writeEndArray();
-          json.writeEndObject();
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeStringField("object", "list");
+      json.writeBooleanField("has_more", found.size() > limit);
+      json.writeArrayFieldStart("data");
+      for (Map.Entry<MessageSummary, List<ListedDelivery>> row : shown.entrySet()) {
+        write(json, row.getKey(), row.getValue());
+      }
+      json.writeEndArray();
+      json.writeEndObject();
+    });
   }
 
   private static Optional<MessageId> cursor(QueryParameters parameters, String name)

@@ -61,12 +61,11 @@ public record HttpSubmissionContext(
     return exchange
         .account()
         .map(account -> SenderRights.of(account, exchange::isLoginValid, reserved))
-        .orElseGet(
-            () ->
-                SenderRights.withoutAccount(
-                    AnonymousRights.of(listener, exchange).contains(AccessRight.SEND),
-                    listener.auth(),
-                    reserved));
+        .orElseGet(() ->
+            SenderRights.withoutAccount(
+                AnonymousRights.of(listener, exchange).contains(AccessRight.SEND),
+                listener.auth(),
+                reserved));
   }
 
   MessageLimits limits() {

@@ -267,10 +267,9 @@ public final class QueueAccess {
   public boolean mayReadContent(HttpCall exchange, OpenMessage message) {
     return exchange
         .account()
-        .map(
-            account ->
-                has(account, AccessRight.OPERATE)
-                    || (has(account, AccessRight.MANAGE) && nonOwner(exchange, message).isEmpty()))
+        .map(account ->
+            has(account, AccessRight.OPERATE)
+                || (has(account, AccessRight.MANAGE) && nonOwner(exchange, message).isEmpty()))
         .orElse(true);
   }
 

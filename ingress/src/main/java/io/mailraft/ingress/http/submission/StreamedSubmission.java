@@ -247,14 +247,13 @@ public final class StreamedSubmission implements AutoCloseable {
     }
     long bytes =
         mail.recipients().stream()
-            .mapToLong(
-                mailbox ->
-                    new RecipientAddress(
-                            mailbox.address(),
-                            mailbox.domain(),
-                            dsn.conditions(),
-                            dsn.originalRecipient())
-                        .bytes())
+            .mapToLong(mailbox ->
+                new RecipientAddress(
+                        mailbox.address(),
+                        mailbox.domain(),
+                        dsn.conditions(),
+                        dsn.originalRecipient())
+                    .bytes())
             .sum();
     if (bytes > RecipientAddress.TOGETHER_BYTES_MAX) {
       throw new InputException(

@@ -156,11 +156,10 @@ public final class SuppressionAccess {
     String own = exchange.account().map(Account::id).orElse(SuppressionList.ALL_ACCOUNTS);
     String account =
         requested
-            .map(
-                name ->
-                    name.equals(SuppressionCsvWriter.ALL_ACCOUNTS)
-                        ? SuppressionList.ALL_ACCOUNTS
-                        : id(exchange, name))
+            .map(name ->
+                name.equals(SuppressionCsvWriter.ALL_ACCOUNTS)
+                    ? SuppressionList.ALL_ACCOUNTS
+                    : id(exchange, name))
             .orElse(own);
     if (!isWritable(exchange, account)) {
       throw new ApiException(

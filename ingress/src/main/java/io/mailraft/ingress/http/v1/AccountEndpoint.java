@@ -44,12 +44,11 @@ public final class AccountEndpoint implements BlockingCalls.Call {
     Account account =
         exchange
             .account()
-            .orElseThrow(
-                () ->
-                    new ApiException(
-                        HttpStatus.FORBIDDEN,
-                        "Forbidden",
-                        "this call describes an account; authenticate as one"));
+            .orElseThrow(() ->
+                new ApiException(
+                    HttpStatus.FORBIDDEN,
+                    "Forbidden",
+                    "this call describes an account; authenticate as one"));
     ObjectNode json = Json.object().put("id", account.id()).put("name", account.name());
     account.rights().stream().sorted().map(EnumNames::of).forEach(json.putArray("roles")::add);
     KeyEndpoints.time(json, "until", account.limits().untilMillis());
@@ -82,25 +81,22 @@ public final class AccountEndpoint implements BlockingCalls.Call {
         .cluster()
         .targets()
         .find(SuspensionTarget.Kind.ACCOUNT, account.name())
-        .ifPresent(
-            stop ->
-                describe(
-                    json.putObject("suspension"),
-                    stop.reason(),
-                    stop.stampMillis(),
-                    stop.untilMillis()));
+        .ifPresent(stop ->
+            describe(
+                json.putObject("suspension"),
+                stop.reason(),
+                stop.stampMillis(),
+                stop.untilMillis()));
     ArrayNode restrictions = json.putArray("restrictions");
     queue.senderActions().active().stream()
-        .filter(
-            action ->
-                action.getAccount().equals(account.id()) && !action.getAction().equals("alert"))
-        .forEach(
-            action ->
-                describe(
-                    restrictions.addObject().put("action", action.getAction()),
-                    action.getTrigger() + ": " + action.getReason(),
-                    action.getSinceMillis(),
-                    action.getUntilMillis()));
+        .filter(action ->
+            action.getAccount().equals(account.id()) && !action.getAction().equals("alert"))
+        .forEach(action ->
+            describe(
+                restrictions.addObject().put("action", action.getAction()),
+                action.getTrigger() + ": " + action.getReason(),
+                action.getSinceMillis(),
+                action.getUntilMillis()));
     exchange.json(HttpStatus.OK, Json.of(json));
   }
 

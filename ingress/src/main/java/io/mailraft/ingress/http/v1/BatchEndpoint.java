@@ -192,10 +192,9 @@ public final class BatchEndpoint implements RefusalLog.Call {
       throws IOException, QueueException {
     List<StagedMessage> messages =
         items.stream()
-            .map(
-                _ ->
-                    new StagedMessage(
-                        context.context().uploads(), context.heap().share(exchange.clientName())))
+            .map(_ ->
+                new StagedMessage(
+                    context.context().uploads(), context.heap().share(exchange.clientName())))
             .toList();
     Map<Integer, MessageSubmitter.Submitted> staged = new ConcurrentHashMap<>();
     NavigableMap<Integer, Exception> refusals = new ConcurrentSkipListMap<>();
@@ -230,18 +229,13 @@ public final class BatchEndpoint implements RefusalLog.Call {
       // The commits continue if the client has left, so that no batch is sent in part.
       try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         List<Future<?>> commits = new ArrayList<>();
-        staged.forEach(
-            (index, submitted) ->
-                commits.add(
-                    threads.submit(
-                        () -> {
-                          report(
-                              index,
-                              items.get(index),
-                              batch,
-                              () -> commit(messages.get(index), submitted));
-                          return index;
-                        })));
+        staged.forEach((index, submitted) ->
+            commits.add(
+                threads.submit(() -> {
+                  report(
+                      index, items.get(index), batch, () -> commit(messages.get(index), submitted));
+                  return index;
+                })));
         await(commits);
       }
     } finally {
@@ -325,15 +319,14 @@ public final class BatchEndpoint implements RefusalLog.Call {
         // Before the thread starts, because a waiting thread for each message would fill the heap.
         MEMORY.acquireMessage(bytes);
         running.add(
-            threads.submit(
-                () -> {
-                  try {
-                    step.run(index);
-                  } finally {
-                    MEMORY.releaseMessage(bytes);
-                  }
-                  return index;
-                }));
+            threads.submit(() -> {
+              try {
+                step.run(index);
+              } finally {
+                MEMORY.releaseMessage(bytes);
+              }
+              return index;
+            }));
       }
       await(running);
     } catch (InterruptedException e) {

@@ -81,13 +81,12 @@ final class DocsPage {
     server
         .route()
         .get("/v1/openapi.json")
-        .build(
-            (context, request) ->
-                RequestEnd.respondLater(
-                    context,
-                    document
-                        .text()
-                        .thenApply(text -> response(MediaType.JSON_UTF_8, document.today(text)))));
+        .build((context, request) ->
+            RequestEnd.respondLater(
+                context,
+                document
+                    .text()
+                    .thenApply(text -> response(MediaType.JSON_UTF_8, document.today(text)))));
     HttpService page = file(MediaType.HTML_UTF_8, PAGE.getBytes(StandardCharsets.UTF_8));
     server.route().get("/docs").build(page);
     server.route().get("/docs/").build(page);

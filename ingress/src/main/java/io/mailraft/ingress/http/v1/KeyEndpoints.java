@@ -113,10 +113,9 @@ public final class KeyEndpoints {
     return ROLES.stream()
         .filter(role -> name(role).equals(text))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "unknown role; expected send, manage, read, operate or admin"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "unknown role; expected send, manage, read, operate or admin"));
   }
 
   private static String name(Role role) {

@@ -37,10 +37,9 @@ final class MergeTemplate {
       Mustache.compiler()
           .escapeHTML(false)
           .defaultValue("")
-          .withLoader(
-              name -> {
-                throw new MustacheException("partials are not supported");
-              });
+          .withLoader(name -> {
+            throw new MustacheException("partials are not supported");
+          });
 
   private static final Mustache.Compiler HTML = PLAIN.escapeHTML(true);
 

@@ -120,12 +120,11 @@ public final class SelfService {
               exchange
                   .account()
                   .filter(known -> accounts.isKnown(known.id()))
-                  .orElseThrow(
-                      () ->
-                          new ApiException(
-                              HttpStatus.FORBIDDEN,
-                              "Forbidden",
-                              "only accounts of the cluster have API keys, domains and webhooks; authenticate as such an account"));
+                  .orElseThrow(() ->
+                      new ApiException(
+                          HttpStatus.FORBIDDEN,
+                          "Forbidden",
+                          "only accounts of the cluster have API keys, domains and webhooks; authenticate as such an account"));
           if (!account.has(AccessRight.MANAGE)) {
             throw QueueAccess.lacksRole(account, AccessRight.MANAGE);
           }

@@ -76,19 +76,18 @@ final class SuppressionEndpoints {
 
   private void write(HttpCall exchange, SuppressionList.Page page) throws IOException {
     exchange.hold(page.entries(), entry -> entry.toProto().getSerializedSize());
-    exchange.jsonStream(
-        json -> {
-          json.writeStartObject();
-          json.writeArrayFieldStart("suppressions");
-          for (SuppressionEntry entry : page.entries()) {
-            write(json, access.shown(entry));
-          }
-          json.writeEndArray();
-          if (!page.next().isEmpty()) {
-            json.writeStringField("next", access.cursors().encrypt(page.next()));
-          }
-          json.writeEndObject();
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeArrayFieldStart("suppressions");
+      for (SuppressionEntry entry : page.entries()) {
+        write(json, access.shown(entry));
+      }
+      json.writeEndArray();
+      if (!page.next().isEmpty()) {
+        json.writeStringField("next", access.cursors().encrypt(page.next()));
+      }
+      json.writeEndObject();
+    });
   }
 
   void show(HttpCall exchange) throws IOException {

@@ -45,11 +45,10 @@ final class CounterEndpoints {
     String parameter = exchange.path("domain");
     String domain =
         EmailAddresses.domain(parameter)
-            .orElseThrow(
-                () ->
-                    new InputException(
-                        Fault.INVALID_PARAMETER,
-                        InputException.quoted(parameter) + " is not a domain such as example.com"));
+            .orElseThrow(() ->
+                new InputException(
+                    Fault.INVALID_PARAMETER,
+                    InputException.quoted(parameter) + " is not a domain such as example.com"));
     counter(exchange, access.domain(exchange, domain));
   }
 
@@ -86,9 +85,8 @@ final class CounterEndpoints {
     List<ZoneCounter> rows = new ArrayList<>();
     zones
         .counts(exchange)
-        .forEach(
-            (name, counts) ->
-                rows.add(new ZoneCounter(name, active(counts), counts.deferred(), counts.held())));
+        .forEach((name, counts) ->
+            rows.add(new ZoneCounter(name, active(counts), counts.deferred(), counts.held())));
     exchange.json(HttpStatus.OK, Json.of(rows));
   }
 

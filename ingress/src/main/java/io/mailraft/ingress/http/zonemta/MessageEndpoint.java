@@ -53,25 +53,24 @@ final class MessageEndpoint implements BlockingCalls.Call {
   private static void respond(
       HttpCall exchange, OpenMessage message, StoredHeader header, QueueBrowser browser)
       throws IOException {
-    exchange.jsonStream(
-        json -> {
-          json.writeStartObject();
-          json.writeObjectFieldStart("meta");
-          meta(exchange, json, message, header, browser);
-          json.writeEndObject();
-          json.writeArrayFieldStart("messages");
-          deliveries(
-              exchange,
-              message,
-              browser,
-              listed -> {
-                if (ShardReader.isOpen(listed.delivery())) {
-                  delivery(json, listed);
-                }
-              });
-          json.writeEndArray();
-          json.writeEndObject();
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeObjectFieldStart("meta");
+      meta(exchange, json, message, header, browser);
+      json.writeEndObject();
+      json.writeArrayFieldStart("messages");
+      deliveries(
+          exchange,
+          message,
+          browser,
+          listed -> {
+            if (ShardReader.isOpen(listed.delivery())) {
+              delivery(json, listed);
+            }
+          });
+      json.writeEndArray();
+      json.writeEndObject();
+    });
   }
 
   private static void meta(

@@ -41,23 +41,22 @@ final class QueuedEndpoint implements BlockingCalls.Call {
     String zone = zones.requireKnown(exchange, exchange.path("zone"));
     DeliveryPage page = page(exchange, state, zone);
     exchange.hold(page.rows(), listed -> listed.delivery().getSerializedSize());
-    exchange.jsonStream(
-        json -> {
-          json.writeStartObject();
-          json.writeArrayFieldStart("list");
-          for (ListedDelivery row : page.rows()) {
-            json.writeStartObject();
-            json.writeStringField("id", row.id().toString());
-            json.writeStringField("zone", row.delivery().getZone());
-            json.writeStringField("recipient", row.delivery().getAddress());
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-          if (page.next().isPresent()) {
-            json.writeStringField("next", access.cursors().encrypt(page.next().get()));
-          }
-          json.writeEndObject();
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeArrayFieldStart("list");
+      for (ListedDelivery row : page.rows()) {
+        json.writeStartObject();
+        json.writeStringField("id", row.id().toString());
+        json.writeStringField("zone", row.delivery().getZone());
+        json.writeStringField("recipient", row.delivery().getAddress());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+      if (page.next().isPresent()) {
+        json.writeStringField("next", access.cursors().encrypt(page.next().get()));
+      }
+      json.writeEndObject();
+    });
   }
 
   private String position(String start) throws InputException {

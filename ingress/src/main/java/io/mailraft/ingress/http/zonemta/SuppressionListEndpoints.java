@@ -49,30 +49,28 @@ final class SuppressionListEndpoints {
 
   void list(HttpCall exchange) throws IOException {
     Optional<String> account = Optional.of(access.writable(exchange, Optional.empty()));
-    exchange.jsonStream(
-        json -> {
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeArrayFieldStart("suppressed");
+      String next = "";
+      do {
+        SuppressionList.Page page = access.list().list(account, next, SuppressionList.EXPORT_PAGE);
+        for (SuppressionEntry entry : page.entries()) {
+          if (!entry.list().isEmpty()) {
+            continue;
+          }
           json.writeStartObject();
-          json.writeArrayFieldStart("suppressed");
-          String next = "";
-          do {
-            SuppressionList.Page page =
-                access.list().list(account, next, SuppressionList.EXPORT_PAGE);
-            for (SuppressionEntry entry : page.entries()) {
-              if (!entry.list().isEmpty()) {
-                continue;
-              }
-              json.writeStartObject();
-              json.writeStringField("id", entry.address());
-              json.writeStringField(
-                  "created", Instant.ofEpochMilli(entry.toProto().getSinceMillis()).toString());
-              json.writeStringField(kind(entry.address()), entry.address());
-              json.writeEndObject();
-            }
-            next = page.next();
-          } while (!next.isEmpty());
-          json.writeEndArray();
+          json.writeStringField("id", entry.address());
+          json.writeStringField(
+              "created", Instant.ofEpochMilli(entry.toProto().getSinceMillis()).toString());
+          json.writeStringField(kind(entry.address()), entry.address());
           json.writeEndObject();
-        });
+        }
+        next = page.next();
+      } while (!next.isEmpty());
+      json.writeEndArray();
+      json.writeEndObject();
+    });
   }
 
   private static String kind(String address) {

@@ -155,12 +155,11 @@ class ResponseLimitsTest {
             start(
                 Server.builder()
                     .service("/shared", shared)
-                    .decorator(
-                        (delegate, context, request) -> {
-                          HttpResponse response = delegate.serve(context, request);
-                          arrived.incrementAndGet();
-                          return response;
-                        }));
+                    .decorator((delegate, context, request) -> {
+                      HttpResponse response = delegate.serve(context, request);
+                      arrived.incrementAndGet();
+                      return response;
+                    }));
         HttpClient client = HttpClient.newHttpClient()) {
       List<CompletableFuture<Integer>> answers =
           IntStream.range(0, 50).mapToObj(i -> status(client, server, "/shared")).toList();

@@ -60,14 +60,13 @@ class BlockingCallsTest {
             .service("/read", calls.service(this::read))
             .service("/stream", streams.service(this::stream))
             .service("/broken/{how}", calls.service(BlockingCallsTest::breakOff))
-            .decorator(
-                (delegate, context, request) -> {
-                  String user = request.headers().get("user");
-                  if (user != null) {
-                    new Account(user, false).attachTo(context, () -> true);
-                  }
-                  return delegate.serve(context, request);
-                })
+            .decorator((delegate, context, request) -> {
+              String user = request.headers().get("user");
+              if (user != null) {
+                new Account(user, false).attachTo(context, () -> true);
+              }
+              return delegate.serve(context, request);
+            })
             .build();
     server.start().join();
     open.push(calls);
@@ -104,18 +103,17 @@ class BlockingCallsTest {
   }
 
   private static void breakOff(HttpCall exchange) throws IOException {
-    exchange.jsonStream(
-        json -> {
-          json.writeStartArray();
-          for (int i = 0; i < 20_000; i++) {
-            json.writeNumber(i);
-          }
-          switch (exchange.path("how")) {
-            case "disk" -> throw new IOException("disk failure");
-            case "bug" -> throw new IllegalStateException("bug");
-            default -> throw new StackOverflowError("too deep");
-          }
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartArray();
+      for (int i = 0; i < 20_000; i++) {
+        json.writeNumber(i);
+      }
+      switch (exchange.path("how")) {
+        case "disk" -> throw new IOException("disk failure");
+        case "bug" -> throw new IllegalStateException("bug");
+        default -> throw new StackOverflowError("too deep");
+      }
+    });
   }
 
   @ParameterizedTest
@@ -207,14 +205,13 @@ class BlockingCallsTest {
     assertThat(post("127.0.0.2")).startsWith("200 ");
     first.close();
     await(() -> reading.get() == 1);
-    await(
-        () -> {
-          try {
-            return post("127.0.0.1").startsWith("200 ");
-          } catch (IOException e) {
-            throw new java.io.UncheckedIOException(e);
-          }
-        });
+    await(() -> {
+      try {
+        return post("127.0.0.1").startsWith("200 ");
+      } catch (IOException e) {
+        throw new java.io.UncheckedIOException(e);
+      }
+    });
   }
 
   @Test

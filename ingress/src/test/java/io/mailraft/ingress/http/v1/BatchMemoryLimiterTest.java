@@ -46,15 +46,14 @@ class BatchMemoryLimiterTest {
     CountDownLatch acquired = new CountDownLatch(1);
     Thread large =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    limiter.acquireMessage(LARGE);
-                    acquired.countDown();
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                  }
-                });
+            .start(() -> {
+              try {
+                limiter.acquireMessage(LARGE);
+                acquired.countDown();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              }
+            });
     assertThat(acquired.await(50, TimeUnit.MILLISECONDS)).isFalse();
     limiter.releaseMessage(LARGE);
     assertThat(acquired.await(60, TimeUnit.SECONDS)).isTrue();

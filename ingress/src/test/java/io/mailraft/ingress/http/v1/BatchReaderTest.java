@@ -37,10 +37,9 @@ class BatchReaderTest {
               .getBytes(StandardCharsets.UTF_8);
       BatchReader.Parts parts = read(text);
       assertThat(parts.template())
-          .hasValueSatisfying(
-              template ->
-                  assertThat(part(text, template))
-                      .isEqualTo("{\"subject\": \"\u00e9\u20ac\ud83d\ude00}\"}"));
+          .hasValueSatisfying(template ->
+              assertThat(part(text, template))
+                  .isEqualTo("{\"subject\": \"\u00e9\u20ac\ud83d\ude00}\"}"));
       assertThat(parts.messages())
           .extracting(item -> part(text, item.range()), BatchReader.Item::hasData)
           .containsExactly(

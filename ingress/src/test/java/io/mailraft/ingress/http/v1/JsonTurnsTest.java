@@ -48,15 +48,14 @@ class JsonTurnsTest {
   @Test
   void i13_header_fields_of_parts_do_not_keep_a_carrier() throws Exception {
     String values = ("'" + "é😀".repeat(600) + "',").repeat(60);
-    assertOthersRun(
-        () -> {
-          MessageDraft draft = read("'attachments':{'headers':{'a':[" + values + "'']}}");
-          draft.check();
-          return () -> {
-            draft.writeTo(OutputStream.nullOutputStream());
-            return draft;
-          };
-        });
+    assertOthersRun(() -> {
+      MessageDraft draft = read("'attachments':{'headers':{'a':[" + values + "'']}}");
+      draft.check();
+      return () -> {
+        draft.writeTo(OutputStream.nullOutputStream());
+        return draft;
+      };
+    });
   }
 
   @Test
@@ -92,14 +91,13 @@ class JsonTurnsTest {
       List<Future<Boolean>> results = new ArrayList<>();
       for (Callable<?> work : works) {
         results.add(
-            threads.submit(
-                () -> {
-                  started.countDown();
-                  for (int run = 0; run < RUNS_MAX && !otherRan.get(); run++) {
-                    work.call();
-                  }
-                  return otherRan.get();
-                }));
+            threads.submit(() -> {
+              started.countDown();
+              for (int run = 0; run < RUNS_MAX && !otherRan.get(); run++) {
+                work.call();
+              }
+              return otherRan.get();
+            }));
       }
       started.await();
       threads.execute(() -> otherRan.set(true));

@@ -35,14 +35,12 @@ public record OpenApi(JsonNode document) {
     document
         .get("paths")
         .properties()
-        .forEach(
-            path ->
-                path.getValue()
-                    .properties()
-                    .forEach(
-                        operation ->
-                            operations.put(
-                                operation.getKey() + " " + path.getKey(), operation.getValue())));
+        .forEach(path ->
+            path.getValue()
+                .properties()
+                .forEach(operation ->
+                    operations.put(
+                        operation.getKey() + " " + path.getKey(), operation.getValue())));
     return operations;
   }
 

@@ -58,10 +58,9 @@ public final class Misbehaving implements Plugin, HeaderHook, ContentHook {
       case "threads" -> {
         for (int i = 0; i < 20; i++) {
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    throw new AssertionError("thread of a plugin");
-                  });
+              .start(() -> {
+                throw new AssertionError("thread of a plugin");
+              });
           new Thread(
                   () -> {
                     throw new OutOfMemoryError("not really");
@@ -86,21 +85,20 @@ public final class Misbehaving implements Plugin, HeaderHook, ContentHook {
   public Decision content(Message message, Content content) throws Exception {
     OutputStream body = content.replaceBody();
     Thread.ofVirtual()
-        .start(
-            () -> {
-              for (int i = 0; i < 1000 && !stopped; i++) {
-                try {
-                  message.setSender("late@example.com");
-                  message.headers().set("Subject", "late");
-                  message.addRecipient("late@example.net");
-                  body.write("late\r\n".getBytes(StandardCharsets.US_ASCII));
-                  body.close();
-                  Thread.sleep(1); // Changes the message again and again after the return.
-                } catch (Exception e) {
-                  // Tries again.
-                }
-              }
-            });
+        .start(() -> {
+          for (int i = 0; i < 1000 && !stopped; i++) {
+            try {
+              message.setSender("late@example.com");
+              message.headers().set("Subject", "late");
+              message.addRecipient("late@example.net");
+              body.write("late\r\n".getBytes(StandardCharsets.US_ASCII));
+              body.close();
+              Thread.sleep(1); // Changes the message again and again after the return.
+            } catch (Exception e) {
+              // Tries again.
+            }
+          }
+        });
     return Decision.CONTINUE;
   }
 

@@ -65,16 +65,15 @@ public final class RunningPlugin implements AutoCloseable {
     PluginClassLoader classes = new PluginClassLoader(config.name(), urls(jars));
     AtomicReference<AutoCloseable> loaded = new AtomicReference<>(classes);
     FutureTask<RunningPlugin> task =
-        new FutureTask<>(
-            () -> {
-              Plugin plugin = provider(classes);
-              start(
-                  plugin,
-                  new Context(node, config, secrets, System.getLogger("plugin." + config.name())));
-              RunningPlugin running = new RunningPlugin(classes, plugin);
-              loaded.set(running);
-              return running;
-            });
+        new FutureTask<>(() -> {
+          Plugin plugin = provider(classes);
+          start(
+              plugin,
+              new Context(node, config, secrets, System.getLogger("plugin." + config.name())));
+          RunningPlugin running = new RunningPlugin(classes, plugin);
+          loaded.set(running);
+          return running;
+        });
     Thread thread =
         Thread.ofPlatform()
             .daemon()

@@ -94,25 +94,22 @@ public final class JoinService {
     // The decision waits for a majority, and gRPC has few threads.
     Thread.ofVirtual()
         .name("join")
-        .start(
-            () -> {
-              try {
-                JoinResponse admitted = decision.admit(request, caller);
-                response.onNext(admitted);
-                response.onCompleted();
-              } catch (NodeAdmission.RefusedException e) {
-                LOG.warn("join refused reason=\"{}\" from={}", e.getMessage(), caller);
-                response.onError(
-                    Status.FAILED_PRECONDITION
-                        .withDescription(e.getMessage())
-                        .asRuntimeException());
-              } catch (RuntimeException e) {
-                LOG.error("join failed from={}", caller, e);
-                response.onError(
-                    Status.INTERNAL
-                        .withDescription("internal error; see the log of the node that was called")
-                        .asRuntimeException());
-              }
-            });
+        .start(() -> {
+          try {
+            JoinResponse admitted = decision.admit(request, caller);
+            response.onNext(admitted);
+            response.onCompleted();
+          } catch (NodeAdmission.RefusedException e) {
+            LOG.warn("join refused reason=\"{}\" from={}", e.getMessage(), caller);
+            response.onError(
+                Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asRuntimeException());
+          } catch (RuntimeException e) {
+            LOG.error("join failed from={}", caller, e);
+            response.onError(
+                Status.INTERNAL
+                    .withDescription("internal error; see the log of the node that was called")
+                    .asRuntimeException());
+          }
+        });
   }
 }

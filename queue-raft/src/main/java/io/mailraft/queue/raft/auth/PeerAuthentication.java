@@ -187,14 +187,13 @@ public final class PeerAuthentication implements ServerInterceptor {
               : "the caller has another secret; all nodes need the same cluster.secretFile";
     } else {
       SubjectAltNames names = SubjectAltNames.of(session);
-      known.forEach(
-          (node, member) -> {
-            if (key.filter(_ -> !member.keys().isEmpty())
-                .map(member::canHave)
-                .orElseGet(() -> names.include(member.address().host()))) {
-              callers.add(node);
-            }
-          });
+      known.forEach((node, member) -> {
+        if (key.filter(_ -> !member.keys().isEmpty())
+            .map(member::canHave)
+            .orElseGet(() -> names.include(member.address().host()))) {
+          callers.add(node);
+        }
+      });
       reason = "the certificate is valid for " + names + ", but for no member of the cluster";
     }
     callers.remove(self);

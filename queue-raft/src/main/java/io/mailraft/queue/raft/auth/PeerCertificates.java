@@ -174,11 +174,10 @@ public final class PeerCertificates {
     Optional<MemberList> list = members.get();
     if (list.isPresent()
         && list.get().present().stream()
-            .noneMatch(
-                member ->
-                    member.keys().isEmpty()
-                        ? isFor(certificate, member.address().host())
-                        : member.keys().contains(key))) {
+            .noneMatch(member ->
+                member.keys().isEmpty()
+                    ? isFor(certificate, member.address().host())
+                    : member.keys().contains(key))) {
       throw new CertificateException("the key " + key + " belongs to no member of the cluster");
     }
   }
@@ -187,11 +186,10 @@ public final class PeerCertificates {
     String key = fingerprint(certificate.getPublicKey());
     return members.get().stream()
         .flatMap(list -> list.present().stream())
-        .anyMatch(
-            member ->
-                member.keys().contains(key)
-                    && (member.address().host().equals(host)
-                        || ("[" + member.address().host() + "]").equals(host)));
+        .anyMatch(member ->
+            member.keys().contains(key)
+                && (member.address().host().equals(host)
+                    || ("[" + member.address().host() + "]").equals(host)));
   }
 
   /** Returns the key manager for both sides of connections. */

@@ -85,12 +85,11 @@ public final class RaftPortFilter {
       Optional<PeerCertificates> tls,
       PeerAuthentication authentication) {
     return tls.filter(PeerCertificates::issued)
-        .map(
-            certificates -> {
-              SslContext context = serverTls(certificates);
-              authentication.use((OpenSslServerSessionContext) context.sessionContext());
-              return server.sslContext(context);
-            })
+        .map(certificates -> {
+          SslContext context = serverTls(certificates);
+          authentication.use((OpenSslServerSessionContext) context.sessionContext());
+          return server.sslContext(context);
+        })
         .orElse(server);
   }
 

@@ -68,29 +68,27 @@ public final class SecretCredentials extends CallCredentials {
 
   /** Adds proofs to all further calls to these nodes. */
   public static void use(ClusterSecret secret, Map<String, HostPort> nodes) {
-    nodes.forEach(
-        (node, address) ->
-            BY_AUTHORITY.put(address.toString(), new SecretCredentials(secret, node)));
+    nodes.forEach((node, address) ->
+        BY_AUTHORITY.put(address.toString(), new SecretCredentials(secret, node)));
   }
 
   @Override
   public void applyRequestMetadata(RequestInfo request, Executor executor, MetadataApplier to) {
-    executor.execute(
-        () -> {
-          Attributes connection = request.getTransportAttrs();
-          if (!connection.equals(verified)) {
-            Optional<String> fault = fault(connection);
-            if (fault.isPresent()) {
-              // Temporary: the node may start on its port soon.
-              to.fail(Status.UNAVAILABLE.withDescription(fault.get()));
-              return;
-            }
-            verified = connection;
-          }
-          Metadata headers = new Metadata();
-          headers.put(PROOF, secret.proof(callee, System.nanoTime()));
-          to.apply(headers);
-        });
+    executor.execute(() -> {
+      Attributes connection = request.getTransportAttrs();
+      if (!connection.equals(verified)) {
+        Optional<String> fault = fault(connection);
+        if (fault.isPresent()) {
+          // Temporary: the node may start on its port soon.
+          to.fail(Status.UNAVAILABLE.withDescription(fault.get()));
+          return;
+        }
+        verified = connection;
+      }
+      Metadata headers = new Metadata();
+      headers.put(PROOF, secret.proof(callee, System.nanoTime()));
+      to.apply(headers);
+    });
   }
 
   /**

@@ -134,14 +134,13 @@ final class DiskReclaimer {
   }
 
   private void startReclaiming(Runnable task) {
-    startThread(
-        () -> {
-          try {
-            task.run();
-          } finally {
-            reclaiming.set(false);
-          }
-        });
+    startThread(() -> {
+      try {
+        task.run();
+      } finally {
+        reclaiming.set(false);
+      }
+    });
   }
 
   /**

@@ -218,16 +218,15 @@ public final class GroupReplica
   @Override
   public Optional<GroupMembers> members() {
     return division()
-        .map(
-            opened -> {
-              long index = applied().index();
-              RaftConfiguration current = opened.getRaftConf();
-              return new GroupMembers(
-                  names(current.getCurrentPeers()),
-                  current.getPreviousPeers().isEmpty()
-                      && current.getLogEntryIndex() <= opened.getRaftLog().getLastCommittedIndex(),
-                  index);
-            });
+        .map(opened -> {
+          long index = applied().index();
+          RaftConfiguration current = opened.getRaftConf();
+          return new GroupMembers(
+              names(current.getCurrentPeers()),
+              current.getPreviousPeers().isEmpty()
+                  && current.getLogEntryIndex() <= opened.getRaftLog().getLastCommittedIndex(),
+              index);
+        });
   }
 
   private static Set<String> names(Collection<RaftPeer> peers) {
@@ -292,10 +291,9 @@ public final class GroupReplica
     return division()
         .map(opened -> opened.getRaftLog().getLastEntryTermIndex())
         .filter(last -> last.getIndex() > applied.index())
-        .map(
-            last ->
-                new AppliedPosition(
-                    last.getTerm(), last.getIndex(), applied.stampMillis(), applied.format()))
+        .map(last ->
+            new AppliedPosition(
+                last.getTerm(), last.getIndex(), applied.stampMillis(), applied.format()))
         .orElse(applied);
   }
 

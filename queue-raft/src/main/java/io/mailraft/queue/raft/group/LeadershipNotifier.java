@@ -78,34 +78,31 @@ public final class LeadershipNotifier implements AutoCloseable {
 
   /** Registers a listener. */
   public void register(RaftGroupHandle.Listener listener) {
-    run(
-        () -> {
-          Subscription subscription = new Subscription(listener);
-          listeners.add(subscription);
-          notifyListener(subscription, stateReader.get());
-        });
+    run(() -> {
+      Subscription subscription = new Subscription(listener);
+      listeners.add(subscription);
+      notifyListener(subscription, stateReader.get());
+    });
   }
 
   /** Called when the state may have changed. */
   public void changed() {
-    run(
-        () -> {
-          State state = stateReader.get();
-          listeners.forEach(subscription -> notifyListener(subscription, state));
-        });
+    run(() -> {
+      State state = stateReader.get();
+      listeners.forEach(subscription -> notifyListener(subscription, state));
+    });
   }
 
   /** Runs a task on the listeners' thread. Does nothing after {@link #close}. */
   void run(Runnable task) {
     try {
-      thread.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (RuntimeException e) {
-              LOG.error("leadership notification failed group={}", group, e);
-            }
-          });
+      thread.execute(() -> {
+        try {
+          task.run();
+        } catch (RuntimeException e) {
+          LOG.error("leadership notification failed group={}", group, e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("group closed, no notification group={}", group, e);
     }

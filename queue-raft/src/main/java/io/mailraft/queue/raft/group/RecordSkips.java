@@ -137,16 +137,13 @@ final class RecordSkips {
     }
     Message.Builder rest = body.toBuilder();
     body.getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof List<?> items) {
-                rest.setField(
-                    field,
-                    items.stream()
-                        .filter(item -> id(item).map(isKept::test).orElse(true))
-                        .toList());
-              }
-            });
+        .forEach((field, value) -> {
+          if (value instanceof List<?> items) {
+            rest.setField(
+                field,
+                items.stream().filter(item -> id(item).map(isKept::test).orElse(true)).toList());
+          }
+        });
     return record.toBuilder().setField(kind(record), rest.build()).build();
   }
 

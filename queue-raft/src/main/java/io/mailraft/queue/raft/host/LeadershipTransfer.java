@@ -80,15 +80,13 @@ final class LeadershipTransfer {
    */
   static boolean isReady(RaftServer.Division division, String node, long index) {
     return followers(division).stream()
-            .anyMatch(
-                follower ->
-                    follower.getId().getId().toStringUtf8().equals(node)
-                        && follower.getLastRpcElapsedTimeMs() < RESPONSE_MILLIS_MAX)
+            .anyMatch(follower ->
+                follower.getId().getId().toStringUtf8().equals(node)
+                    && follower.getLastRpcElapsedTimeMs() < RESPONSE_MILLIS_MAX)
         && division.getCommitInfos().stream()
-            .anyMatch(
-                info ->
-                    info.getServer().getId().toStringUtf8().equals(node)
-                        && info.getCommitIndex() >= index);
+            .anyMatch(info ->
+                info.getServer().getId().toStringUtf8().equals(node)
+                    && info.getCommitIndex() >= index);
   }
 
   /**
@@ -179,14 +177,13 @@ final class LeadershipTransfer {
     Thread.ofPlatform()
         .daemon()
         .name("leadership")
-        .start(
-            () -> {
-              for (String node : successors) {
-                if (requestElection(replica, division, node) || replica.term() != term) {
-                  return;
-                }
-              }
-            });
+        .start(() -> {
+          for (String node : successors) {
+            if (requestElection(replica, division, node) || replica.term() != term) {
+              return;
+            }
+          }
+        });
     Uninterruptibles.sleepUninterruptibly(STEP_DOWN_DELAY);
     if (replica.term() != term) {
       return;

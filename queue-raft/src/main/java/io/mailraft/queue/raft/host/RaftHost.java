@@ -758,13 +758,12 @@ public final class RaftHost implements AutoCloseable {
     LogMetrics.disableJmx();
     return RaftServer.newBuilder()
         .setServerId(RaftPeerId.valueOf(settings.node()))
-        .setStateMachineRegistry(
-            id ->
-                replicas.values().stream()
-                    .filter(replica -> replica.id().equals(id))
-                    .map(GroupReplica::machine)
-                    .findFirst()
-                    .orElseThrow(() -> new IllegalStateException("no group has the id " + id)))
+        .setStateMachineRegistry(id ->
+            replicas.values().stream()
+                .filter(replica -> replica.id().equals(id))
+                .map(GroupReplica::machine)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("no group has the id " + id)))
         .setProperties(properties)
         .setParameters(
             RaftPortFilter.parameters(
@@ -803,14 +802,12 @@ public final class RaftHost implements AutoCloseable {
     if (target.filter(replica -> replica.division().isEmpty()).isPresent()) {
       return false; // Ratis accepts entries a moment before they could be compared.
     }
-    target.ifPresent(
-        replica ->
-            LogConflict.find(replica, append)
-                .ifPresent(
-                    index ->
-                        exclude(
-                            "has the confirmed entry %d of %s, but the leader %s has another one. Probably the disk of a node was set back. Only this node may have some mail: first save it with \"mailraft backup --data-dir\". Then"
-                                .formatted(index, replica.name(), leader))));
+    target.ifPresent(replica ->
+        LogConflict.find(replica, append)
+            .ifPresent(index ->
+                exclude(
+                    "has the confirmed entry %d of %s, but the leader %s has another one. Probably the disk of a node was set back. Only this node may have some mail: first save it with \"mailraft backup --data-dir\". Then"
+                        .formatted(index, replica.name(), leader))));
     return exclusion.get() == null;
   }
 
@@ -1101,11 +1098,10 @@ public final class RaftHost implements AutoCloseable {
   public Optional<String> upToDate(String group, List<String> nodes, long index) {
     return replica(group)
         .division()
-        .flatMap(
-            division ->
-                nodes.stream()
-                    .filter(node -> LeadershipTransfer.isReady(division, node, index))
-                    .findFirst());
+        .flatMap(division ->
+            nodes.stream()
+                .filter(node -> LeadershipTransfer.isReady(division, node, index))
+                .findFirst());
   }
 
   /**

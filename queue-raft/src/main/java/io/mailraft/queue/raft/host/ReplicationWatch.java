@@ -170,19 +170,16 @@ final class ReplicationWatch {
   static String describe(GroupReplica replica, List<FollowerProgress> followers) {
     return replica
         .division()
-        .map(
-            division ->
-                "%s in term %d, leader %s, stored %d, committed %d, applied %d, followers %s"
-                    .formatted(
-                        division.getInfo().getCurrentRole(),
-                        replica.term(),
-                        replica.leader().orElse("unknown"),
-                        division.getRaftLog().getFlushIndex(),
-                        replica.committedIndex(),
-                        replica.applied().index(),
-                        followers.stream()
-                            .map(each -> each.node() + " at " + each.index())
-                            .toList()))
+        .map(division ->
+            "%s in term %d, leader %s, stored %d, committed %d, applied %d, followers %s"
+                .formatted(
+                    division.getInfo().getCurrentRole(),
+                    replica.term(),
+                    replica.leader().orElse("unknown"),
+                    division.getRaftLog().getFlushIndex(),
+                    replica.committedIndex(),
+                    replica.applied().index(),
+                    followers.stream().map(each -> each.node() + " at " + each.index()).toList()))
         .orElse("no replica on this node");
   }
 }

@@ -165,15 +165,14 @@ public final class CurrentMembers implements AutoCloseable {
   private void publish(Path changedFile, MemberList content) {
     MemberList next = withMoves(replicated);
     list = next;
-    run(
-        () -> {
-          try {
-            write(changedFile, content);
-          } catch (IOException e) {
-            throw new UncheckedIOException("cannot write " + changedFile, e);
-          }
-          listeners.forEach(listener -> listener.accept(next));
-        });
+    run(() -> {
+      try {
+        write(changedFile, content);
+      } catch (IOException e) {
+        throw new UncheckedIOException("cannot write " + changedFile, e);
+      }
+      listeners.forEach(listener -> listener.accept(next));
+    });
   }
 
   /** Returns the newest known list, without the addresses that the control group lacks. */
@@ -226,24 +225,22 @@ public final class CurrentMembers implements AutoCloseable {
    * one thread.
    */
   public void onChange(Consumer<MemberList> listener) {
-    run(
-        () -> {
-          listeners.add(listener);
-          listener.accept(list);
-        });
+    run(() -> {
+      listeners.add(listener);
+      listener.accept(list);
+    });
   }
 
   /** Waits until the newest known list is on disk. Listeners must not call this method. */
   public void save() throws IOException {
     try {
       thread
-          .submit(
-              () -> {
-                if (isStored(replicated)) {
-                  write(file, replicated);
-                }
-                return file;
-              })
+          .submit(() -> {
+            if (isStored(replicated)) {
+              write(file, replicated);
+            }
+            return file;
+          })
           .get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -175,24 +175,22 @@ public record MemberList(
             .addAllSkipped(skipped);
     placement
         .shards()
-        .forEach(
-            (group, nodes) ->
-                stored.addPlacement(
-                    StoredReplicas.newBuilder()
-                        .setGroup(group)
-                        .addAllComplete(nodes.complete())
-                        .addAllCopying(nodes.copying())
-                        .addAllLeaving(nodes.leaving())));
-    all.values().forEach(member -> stored.addMembers(member.stored()));
-    recoveries.forEach(
-        (group, shard) ->
-            stored.addRecoveries(
-                StoredShardRecovery.newBuilder()
+        .forEach((group, nodes) ->
+            stored.addPlacement(
+                StoredReplicas.newBuilder()
                     .setGroup(group)
-                    .setFirstIndex(shard.firstIndex())
-                    .setNode(shard.node())
-                    .setStorage(shard.storage())
-                    .setGivenUp(shard.givenUp())));
+                    .addAllComplete(nodes.complete())
+                    .addAllCopying(nodes.copying())
+                    .addAllLeaving(nodes.leaving())));
+    all.values().forEach(member -> stored.addMembers(member.stored()));
+    recoveries.forEach((group, shard) ->
+        stored.addRecoveries(
+            StoredShardRecovery.newBuilder()
+                .setGroup(group)
+                .setFirstIndex(shard.firstIndex())
+                .setNode(shard.node())
+                .setStorage(shard.storage())
+                .setGivenUp(shard.givenUp())));
     return stored.build();
   }
 
@@ -290,10 +288,9 @@ public record MemberList(
    */
   public MemberList continuedBy(String node, long nowMillis) {
     Map<String, Member> next = new TreeMap<>();
-    all.forEach(
-        (name, member) ->
-            next.put(
-                name, member.with(name.equals(node) ? Member.State.ACTIVE : Member.State.REMOVED)));
+    all.forEach((name, member) ->
+        next.put(
+            name, member.with(name.equals(node) ? Member.State.ACTIVE : Member.State.REMOVED)));
     return new MemberList(
         Math.max(version + 1, nowMillis),
         next,
@@ -352,11 +349,10 @@ public record MemberList(
   public List<Member> firstMembers(String group) {
     Optional<ReplicaPlacement.Nodes> placed = placement.nodes(group);
     return present().stream()
-        .filter(
-            member ->
-                placed.isEmpty()
-                    ? member.state() != Member.State.JOINING
-                    : placed.get().complete().contains(member.name()))
+        .filter(member ->
+            placed.isEmpty()
+                ? member.state() != Member.State.JOINING
+                : placed.get().complete().contains(member.name()))
         .toList();
   }
 

@@ -177,9 +177,8 @@ public final class StorageHistory {
         history.size() == PROCESSES_MAX && known.getCount() < history.getFirst().getCount();
     return !isForgotten
         && history.stream()
-            .noneMatch(
-                mark ->
-                    mark.getProcess() == known.getProcess() && mark.getCount() >= known.getCount());
+            .noneMatch(mark ->
+                mark.getProcess() == known.getProcess() && mark.getCount() >= known.getCount());
   }
 
   /** Saves the marks of the other nodes. Nothing is written afterwards. */

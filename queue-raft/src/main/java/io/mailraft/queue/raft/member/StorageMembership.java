@@ -295,9 +295,8 @@ public final class StorageMembership {
     text.append("state=").append(state).append('\n');
     exclusion.ifPresent(reason -> text.append("excluded=").append(reason).append('\n'));
     groups.forEach(group -> text.append("group=").append(group).append('\n'));
-    peers.forEach(
-        (node, peerStorage) ->
-            text.append("node=").append(text(peerStorage)).append(' ').append(node).append('\n'));
+    peers.forEach((node, peerStorage) ->
+        text.append("node=").append(text(peerStorage)).append(' ').append(node).append('\n'));
     DurableFiles.replace(file, UTF_8.encode("crc32c=" + checksum(text.toString()) + "\n" + text));
   }
 
@@ -351,13 +350,12 @@ public final class StorageMembership {
   private static Map<String, List<String>> lines(String text) {
     Map<String, List<String>> valuesByKey = new LinkedHashMap<>();
     text.lines()
-        .forEach(
-            line -> {
-              int equals = Math.max(0, line.indexOf('='));
-              valuesByKey
-                  .computeIfAbsent(line.substring(0, equals), _ -> new ArrayList<>())
-                  .add(line.substring(equals + 1));
-            });
+        .forEach(line -> {
+          int equals = Math.max(0, line.indexOf('='));
+          valuesByKey
+              .computeIfAbsent(line.substring(0, equals), _ -> new ArrayList<>())
+              .add(line.substring(equals + 1));
+        });
     return valuesByKey;
   }
 

@@ -179,11 +179,10 @@ public final class StorageRegistration {
   private boolean isComplete(Set<String> registered, boolean allNodes) {
     if (!allNodes) {
       return voters().stream()
-          .allMatch(
-              nodes -> {
-                long answers = nodes.stream().filter(registered::contains).count();
-                return answers >= requiredNodes(nodes.size());
-              });
+          .allMatch(nodes -> {
+            long answers = nodes.stream().filter(registered::contains).count();
+            return answers >= requiredNodes(nodes.size());
+          });
     }
     // A joining node may start much later. It gets all registrations from the other nodes.
     return members.list().present().stream()
@@ -229,13 +228,12 @@ public final class StorageRegistration {
       others.remove(settings.node());
       answers.keySet().retainAll(others.keySet());
       failures.keySet().retainAll(others.keySet());
-      others.forEach(
-          (node, address) -> {
-            if (!address.equals(addresses.put(node, address))) {
-              Optional.ofNullable(channels.put(node, open(address)))
-                  .ifPresent(ManagedChannel::shutdownNow);
-            }
-          });
+      others.forEach((node, address) -> {
+        if (!address.equals(addresses.put(node, address))) {
+          Optional.ofNullable(channels.put(node, open(address)))
+              .ifPresent(ManagedChannel::shutdownNow);
+        }
+      });
       addresses.keySet().retainAll(others.keySet());
       channels.entrySet().removeIf(channel -> isGone(channel.getKey(), channel.getValue()));
     }
@@ -281,21 +279,19 @@ public final class StorageRegistration {
                       .orElseGet(StoredMember::getDefaultInstance))
               .build();
       Map<String, ListenableFuture<RegistrationResponse>> calls = new TreeMap<>();
-      channels.forEach(
-          (node, channel) -> {
-            if (!answers.containsKey(node)) {
-              // Otherwise gRPC can wait up to two minutes until it tries an unreachable node again.
-              channel.resetConnectBackoff();
-              calls.put(
-                  node,
-                  ClientCalls.futureUnaryCall(
-                      channel.newCall(
-                          StorageRegistry.INTRODUCE,
-                          CallOptions.DEFAULT.withDeadlineAfter(
-                              timeoutMillis, TimeUnit.MILLISECONDS)),
-                      introduction));
-            }
-          });
+      channels.forEach((node, channel) -> {
+        if (!answers.containsKey(node)) {
+          // Otherwise gRPC can wait up to two minutes until it tries an unreachable node again.
+          channel.resetConnectBackoff();
+          calls.put(
+              node,
+              ClientCalls.futureUnaryCall(
+                  channel.newCall(
+                      StorageRegistry.INTRODUCE,
+                      CallOptions.DEFAULT.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)),
+                  introduction));
+        }
+      });
       for (Map.Entry<String, ListenableFuture<RegistrationResponse>> call : calls.entrySet()) {
         addResult(call.getKey(), call.getValue());
       }

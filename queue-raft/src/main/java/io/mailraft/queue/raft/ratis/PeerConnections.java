@@ -82,14 +82,13 @@ public final class PeerConnections {
     addAddresses();
     for (Member member : members.list().present()) {
       if (!usesAddress(member.name(), member.address()) && tested.add(member.name())) {
-        Thread.startVirtualThread(
-            () -> {
-              try {
-                changeAddress(member, timeout);
-              } finally {
-                tested.remove(member.name());
-              }
-            });
+        Thread.startVirtualThread(() -> {
+          try {
+            changeAddress(member, timeout);
+          } finally {
+            tested.remove(member.name());
+          }
+        });
       }
     }
   }
@@ -121,12 +120,11 @@ public final class PeerConnections {
   /** Converts members to the class of Ratis. */
   public static List<RaftPeer> peers(Collection<Member> members) {
     return members.stream()
-        .map(
-            member ->
-                RaftPeer.newBuilder()
-                    .setId(member.name())
-                    .setAddress(member.address().toString())
-                    .build())
+        .map(member ->
+            RaftPeer.newBuilder()
+                .setId(member.name())
+                .setAddress(member.address().toString())
+                .build())
         .toList();
   }
 

@@ -280,13 +280,12 @@ public final class RaftPortConnections implements AutoCloseable {
     var _ =
         channel
             .closeFuture()
-            .addListener(
-                done -> {
-                  unauthenticated.onClosed(caller, close);
-                  open.computeIfPresent(
-                      caller, (_, known) -> known.close().equals(close) ? null : known);
-                  members.remove(caller);
-                });
+            .addListener(done -> {
+              unauthenticated.onClosed(caller, close);
+              open.computeIfPresent(
+                  caller, (_, known) -> known.close().equals(close) ? null : known);
+              members.remove(caller);
+            });
   }
 
   /** Sets the TLS sessions of the port. */
@@ -317,11 +316,9 @@ public final class RaftPortConnections implements AutoCloseable {
 
   /** A resumed TLS session would have the previous certificate of its caller. */
   private void forgetSessions() {
-    sessions.ifPresent(
-        context ->
-            context.setSessionIdContext(
-                Long.toString(sessionContexts.incrementAndGet())
-                    .getBytes(StandardCharsets.US_ASCII)));
+    sessions.ifPresent(context ->
+        context.setSessionIdContext(
+            Long.toString(sessionContexts.incrementAndGet()).getBytes(StandardCharsets.US_ASCII)));
   }
 
   /** Keeps a connection open, because a node has authenticated over it. */
@@ -340,10 +337,9 @@ public final class RaftPortConnections implements AutoCloseable {
    * of the gRPC server, so that a caller that does not read cannot delay the shutdown.
    */
   public void disconnect() {
-    listener.ifPresent(
-        port -> {
-          var _ = port.close().addListener(_ -> open.values().forEach(each -> each.close().run()));
-        });
+    listener.ifPresent(port -> {
+      var _ = port.close().addListener(_ -> open.values().forEach(each -> each.close().run()));
+    });
   }
 
   /** Stops the event loops. The gRPC server needs them to terminate, so shut it down first. */

@@ -75,13 +75,12 @@ public final class RaftTransport implements RpcType {
       request
           .getSnapshotChunkBuilder()
           .getFileChunksBuilderList()
-          .forEach(
-              chunk -> {
-                chunk.setData(mapChunk(files.get(file), chunk));
-                if (chunk.getDone()) {
-                  file++;
-                }
-              });
+          .forEach(chunk -> {
+            chunk.setData(mapChunk(files.get(file), chunk));
+            if (chunk.getDone()) {
+              file++;
+            }
+          });
       return request.build();
     }
 

@@ -152,11 +152,10 @@ public final class RatisProperties {
    * @throws IllegalArgumentException with the name of the setting and its only safe value
    */
   static void rejectUnsafe(RaftProperties properties, Properties system) {
-    REQUIRED.forEach(
-        (key, value) -> {
-          reject(key, value, properties.get(key), "the Raft settings");
-          reject(key, value, system.getProperty(key), "the system properties");
-        });
+    REQUIRED.forEach((key, value) -> {
+      reject(key, value, properties.get(key), "the Raft settings");
+      reject(key, value, system.getProperty(key), "the system properties");
+    });
   }
 
   private static void reject(String key, String required, @Nullable String actual, String where) {

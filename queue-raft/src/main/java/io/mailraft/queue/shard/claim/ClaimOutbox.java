@@ -28,13 +28,12 @@ public final class ClaimOutbox {
    * skipped.
    */
   public void handOut(Map<Integer, NodeClaims> nodeClaims) {
-    claims.forEach(
-        (node, batch) -> {
-          NodeClaims holder = nodeClaims.get(node);
-          if (holder != null && holder.epoch == batch.getEpoch()) {
-            holder.session.ifPresent(session -> session.handOut(batch.build(), index));
-          }
-        });
+    claims.forEach((node, batch) -> {
+      NodeClaims holder = nodeClaims.get(node);
+      if (holder != null && holder.epoch == batch.getEpoch()) {
+        holder.session.ifPresent(session -> session.handOut(batch.build(), index));
+      }
+    });
     claims.clear();
   }
 }

@@ -138,10 +138,9 @@ public final class LaneRotation {
     return competitors(lane).filter(group -> group.isOwedTurn).stream()
         .flatMap(group -> group.lanes.heads(2).stream())
         .map(Lane::flow)
-        .anyMatch(
-            other ->
-                other.priority() != lane.flow().priority()
-                    || !other.sender().tenant().equals(lane.flow().sender().tenant()));
+        .anyMatch(other ->
+            other.priority() != lane.flow().priority()
+                || !other.sender().tenant().equals(lane.flow().sender().tenant()));
   }
 
   /** Returns the group to which a lane would belong, if it exists. */

@@ -30,11 +30,10 @@ public record ReassignmentStatus(
     String cause =
         source
             .map(address -> "must be sent from " + address + ", a source of node " + awaited)
-            .orElseGet(
-                () ->
-                    "no source of %s can be used for this delivery"
-                        .formatted(
-                            unfit.stream().map(names::apply).collect(Collectors.joining(" or "))));
+            .orElseGet(() ->
+                "no source of %s can be used for this delivery"
+                    .formatted(
+                        unfit.stream().map(names::apply).collect(Collectors.joining(" or "))));
     return Reason.newBuilder()
         .setPhase(source.isPresent() ? "source" : "another node")
         .setDetail(

@@ -76,14 +76,13 @@ public final class AgeHistogram {
 
   /** Adds the numbers of another histogram, which stays unchanged. */
   public void addAll(AgeHistogram other) {
-    other.zones.forEach(
-        (zone, more) -> {
-          Steps steps = zones.computeIfAbsent(zone, name -> new Steps());
-          steps.addAll(more);
-          if (steps.counts.isEmpty()) {
-            zones.remove(zone);
-          }
-        });
+    other.zones.forEach((zone, more) -> {
+      Steps steps = zones.computeIfAbsent(zone, name -> new Steps());
+      steps.addAll(more);
+      if (steps.counts.isEmpty()) {
+        zones.remove(zone);
+      }
+    });
   }
 
   /** Returns the earliest time of each zone, in Unix milliseconds. */

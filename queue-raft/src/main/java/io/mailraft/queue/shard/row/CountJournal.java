@@ -264,18 +264,17 @@ public final class CountJournal {
       return;
     }
     StoredTallies.Builder row = StoredTallies.newBuilder().setStampMillis(at.stampMillis());
-    tallies.forEach(
-        (key, tally) ->
-            row.addTallies(
-                Tally.newBuilder()
-                    .setAccount(key.account())
-                    .setDomain(key.domain())
-                    .addAllTags(key.tags())
-                    .setZone(key.zone())
-                    .setSource(key.source())
-                    .setReceiver(key.receiver())
-                    .setCounts(tally.counts().toByteString())
-                    .addAllWitnesses(tally.witnesses())));
+    tallies.forEach((key, tally) ->
+        row.addTallies(
+            Tally.newBuilder()
+                .setAccount(key.account())
+                .setDomain(key.domain())
+                .addAllTags(key.tags())
+                .setZone(key.zone())
+                .setSource(key.source())
+                .setReceiver(key.receiver())
+                .setCounts(tally.counts().toByteString())
+                .addAllWitnesses(tally.witnesses())));
     tallies.clear();
     byte[] key =
         ByteBuffer.allocate(Long.BYTES + Integer.BYTES).putLong(at.index()).putInt(part++).array();

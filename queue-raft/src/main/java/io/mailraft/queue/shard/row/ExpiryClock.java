@@ -40,9 +40,8 @@ public final class ExpiryClock {
         StoredExpiryClock.newBuilder()
             .setCheckMillis(stampMillis)
             .setStartMillis(record.getAfterOutage() ? stampMillis : row.getStartMillis());
-    zones.forEach(
-        (zone, start) ->
-            next.addZones(StoredZoneStart.newBuilder().setZone(zone).setStartMillis(start)));
+    zones.forEach((zone, start) ->
+        next.addZones(StoredZoneStart.newBuilder().setZone(zone).setStartMillis(start)));
     row = next.build();
     batch.put(ShardKeys.SHARD_STATE, ShardKeys.EXPIRY_CLOCK, row.toByteArray());
   }

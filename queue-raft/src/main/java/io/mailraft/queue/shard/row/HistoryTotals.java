@@ -97,15 +97,13 @@ public final class HistoryTotals {
 
   /** Writes the changed rows at the end of an entry. */
   public void write(Batch batch) {
-    accounts.forEach(
-        (account, row) -> {
-          if (isUnused(row, total)) {
-            batch.delete(ShardKeys.ACCOUNT_HISTORY, ShardKeys.account(account));
-          } else {
-            batch.put(
-                ShardKeys.ACCOUNT_HISTORY, ShardKeys.account(account), row.build().toByteArray());
-          }
-        });
+    accounts.forEach((account, row) -> {
+      if (isUnused(row, total)) {
+        batch.delete(ShardKeys.ACCOUNT_HISTORY, ShardKeys.account(account));
+      } else {
+        batch.put(ShardKeys.ACCOUNT_HISTORY, ShardKeys.account(account), row.build().toByteArray());
+      }
+    });
     accounts.clear();
     if (changed) {
       changed = false;
@@ -127,10 +125,9 @@ public final class HistoryTotals {
 
   public static StoredHistory read(ReadView view) {
     return view.get(ShardKeys.SHARD_STATE, ShardKeys.HISTORY_TOTALS)
-        .map(
-            row ->
-                Rows.parse(
-                    StoredHistory.parser(), row, "the row with the totals of the message history"))
+        .map(row ->
+            Rows.parse(
+                StoredHistory.parser(), row, "the row with the totals of the message history"))
         .orElseGet(StoredHistory::getDefaultInstance);
   }
 

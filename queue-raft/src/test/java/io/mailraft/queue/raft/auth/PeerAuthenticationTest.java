@@ -123,12 +123,11 @@ class PeerAuthenticationTest {
         .anyMatch(method -> method.contains("groupManagement"))
         .contains(Baseline.name("Members/Introduce"))
         .contains(JOIN)
-        .allSatisfy(
-            method ->
-                assertThat(call(channel, method).getCode())
-                    .as(method)
-                    // Needs a token, whoever calls it.
-                    .isEqualTo(method.equals(JOIN) ? Status.Code.UNAUTHENTICATED : code));
+        .allSatisfy(method ->
+            assertThat(call(channel, method).getCode())
+                .as(method)
+                // Needs a token, whoever calls it.
+                .isEqualTo(method.equals(JOIN) ? Status.Code.UNAUTHENTICATED : code));
   }
 
   @Test

@@ -51,15 +51,14 @@ class PeerCertificatesTest {
         (SSLServerSocket) context.getServerSocketFactory().createServerSocket(0, 1, address)) {
       server.setNeedClientAuth(true);
       FutureTask<Certificate> client =
-          new FutureTask<>(
-              () -> {
-                try (SSLSocket socket =
-                    (SSLSocket)
-                        context.getSocketFactory().createSocket(address, server.getLocalPort())) {
-                  assertThat(socket.getInputStream().read()).isEqualTo(1);
-                  return socket.getSession().getPeerCertificates()[0];
-                }
-              });
+          new FutureTask<>(() -> {
+            try (SSLSocket socket =
+                (SSLSocket)
+                    context.getSocketFactory().createSocket(address, server.getLocalPort())) {
+              assertThat(socket.getInputStream().read()).isEqualTo(1);
+              return socket.getSession().getPeerCertificates()[0];
+            }
+          });
       Thread.ofVirtual().start(client);
       try (SSLSocket accepted = (SSLSocket) server.accept()) {
         accepted.getOutputStream().write(1);

@@ -74,10 +74,9 @@ class EntryApplierTest {
             .build();
     EntryApplier applier = new EntryApplier(new GroupSpec("shard", new SlowState()));
     return Thread.ofPlatform()
-        .start(
-            () -> {
-              var _ = applier.write(logged, new MemoryStore(List.of()));
-            });
+        .start(() -> {
+          var _ = applier.write(logged, new MemoryStore(List.of()));
+        });
   }
 
   @Test

@@ -239,11 +239,10 @@ class ProposerTest {
       throws InterruptedException {
     CompletableFuture<ApplyResult> claimed = new CompletableFuture<>();
     List<List<Record>> seen = new ArrayList<>();
-    proposer.setContributor(
-        records -> {
-          seen.add(records);
-          return List.of(new RaftGroupHandle.Added(CLAIM, claimed));
-        });
+    proposer.setContributor(records -> {
+      seen.add(records);
+      return List.of(new RaftGroupHandle.Added(CLAIM, claimed));
+    });
     var _ = proposer.propose(message("a"));
     Log.Submitted entry = log.next();
     assertThat(seen).containsExactly(List.of(message("a")));
@@ -254,10 +253,9 @@ class ProposerTest {
 
   @Test
   void an_exception_of_the_contributor_does_not_delay_the_entry() throws InterruptedException {
-    proposer.setContributor(
-        records -> {
-          throw new IllegalStateException("planted");
-        });
+    proposer.setContributor(records -> {
+      throw new IllegalStateException("planted");
+    });
     CompletableFuture<ApplyResult> result = proposer.propose(message("a"));
     log.next().apply(5);
     assertThat(result.join()).isEqualTo(new ApplyResult.Accepted(5, 0));

@@ -54,10 +54,8 @@ class HeldThreadTrials {
         (cluster, hold) -> {
           String held = cluster.node(1);
           hold.during(() -> requestElection(cluster, 2, 1), () -> cluster.leads(held));
-          cluster.filter(
-              message ->
-                  !message.involves(held)
-                      || (message.to().equals(held) && message.kind().isVote()));
+          cluster.filter(message ->
+              !message.involves(held) || (message.to().equals(held) && message.kind().isVote()));
           commitWithoutFirstNode(cluster);
           GroupReplica replica = (GroupReplica) cluster.group(held).orElseThrow();
           waitFor(STEP, () -> replica.division().orElseThrow().getInfo().isCandidate());
@@ -72,9 +70,8 @@ class HeldThreadTrials {
         2,
         (cluster, hold) -> {
           hold.onlyIn(Kind.VOTE);
-          cluster.filter(
-              message ->
-                  message.involves(cluster.node(1)) || message.kind() == Kind.ELECTION_REQUEST);
+          cluster.filter(message ->
+              message.involves(cluster.node(1)) || message.kind() == Kind.ELECTION_REQUEST);
           hold.during(() -> requestElection(cluster, 2, 3), () -> cluster.leads(cluster.node(3)));
           cluster.filter(_ -> true);
           commitWithoutFirstNode(cluster);
@@ -98,11 +95,10 @@ class HeldThreadTrials {
           hold.onlyIn(Kind.ENTRY);
           // The entries of the new leader wait, and then replace the one of node 2 if they can.
           cluster.filter(
-              electsThird.or(
-                  message ->
-                      (message.from().equals(third) && !message.kind().isVote())
-                          ? hold.healed.join()
-                          : message.kind() == Kind.ENTRY && !message.involves(third)));
+              electsThird.or(message ->
+                  (message.from().equals(third) && !message.kind().isVote())
+                      ? hold.healed.join()
+                      : message.kind() == Kind.ENTRY && !message.involves(third)));
           hold.duringCommit(cluster, 2);
           requestElection(cluster, 2, 3);
           waitFor(
@@ -126,12 +122,11 @@ class HeldThreadTrials {
   }
 
   private static void requestElection(ScheduledCluster cluster, int leader, int next) {
-    Thread.startVirtualThread(
-        () ->
-            cluster
-                .host(cluster.node(leader))
-                .orElseThrow()
-                .requestElection(GROUP, cluster.node(next)));
+    Thread.startVirtualThread(() ->
+        cluster
+            .host(cluster.node(leader))
+            .orElseThrow()
+            .requestElection(GROUP, cluster.node(next)));
   }
 
   private static void commitWithoutFirstNode(ScheduledCluster cluster) {
@@ -139,13 +134,12 @@ class HeldThreadTrials {
         STEP.multipliedBy(2),
         () ->
             Stream.of(2, 3)
-                .anyMatch(
-                    number ->
-                        cluster
-                            .propose(cluster.node(number))
-                            .copy()
-                            .completeOnTimeout(false, 1, TimeUnit.SECONDS)
-                            .join()));
+                .anyMatch(number ->
+                    cluster
+                        .propose(cluster.node(number))
+                        .copy()
+                        .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                        .join()));
   }
 
   private static void waitFor(Duration limit, BooleanSupplier condition) {

@@ -213,18 +213,17 @@ class MessageFaultsTest {
         new ScheduledCluster(directory, scenario.size(), ELECTION_TIMEOUT)) {
       scenario.before().run(cluster);
       AtomicInteger inFault = new AtomicInteger();
-      cluster.filter(
-          message -> {
-            inFault.incrementAndGet();
-            try {
-              if (message.involves(cluster.node(scenario.subject()))) {
-                onMessage.accept(cluster, message);
-              }
-              return true;
-            } finally {
-              inFault.decrementAndGet();
-            }
-          });
+      cluster.filter(message -> {
+        inFault.incrementAndGet();
+        try {
+          if (message.involves(cluster.node(scenario.subject()))) {
+            onMessage.accept(cluster, message);
+          }
+          return true;
+        } finally {
+          inFault.decrementAndGet();
+        }
+      });
       scenario.procedure().run(cluster);
       cluster.verify();
       cluster.filter(_ -> true);

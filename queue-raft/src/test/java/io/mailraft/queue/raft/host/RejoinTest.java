@@ -276,21 +276,20 @@ class RejoinTest {
   private static Thread rejoin(
       TestCluster cluster, String node, Consumer<String> progress, Consumer<Throwable> onFailure) {
     return Thread.ofPlatform()
-        .start(
-            () -> {
-              try (RaftHost host =
-                  new RaftHost(
-                      cluster.settings(node),
-                      CurrentMembers.of(cluster.settings(node)),
-                      List.of(new GroupSpec(TestCluster.GROUP, new LedgerStateMachine())),
-                      UnaryOperator.identity(),
-                      new PeriodicTasks(),
-                      true)) {
-                host.onBroken(onFailure);
-                host.catchUp(others -> List.of(), progress);
-              } catch (Exception e) {
-                onFailure.accept(e);
-              }
-            });
+        .start(() -> {
+          try (RaftHost host =
+              new RaftHost(
+                  cluster.settings(node),
+                  CurrentMembers.of(cluster.settings(node)),
+                  List.of(new GroupSpec(TestCluster.GROUP, new LedgerStateMachine())),
+                  UnaryOperator.identity(),
+                  new PeriodicTasks(),
+                  true)) {
+            host.onBroken(onFailure);
+            host.catchUp(others -> List.of(), progress);
+          } catch (Exception e) {
+            onFailure.accept(e);
+          }
+        });
   }
 }

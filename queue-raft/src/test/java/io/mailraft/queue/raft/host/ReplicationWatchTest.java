@@ -29,22 +29,21 @@ class ReplicationWatchTest {
       cluster.makeLeader(stalled);
       CompletableFuture<Long> request = new CompletableFuture<>();
       CompletableFuture<Long> candidacy = new CompletableFuture<>();
-      cluster.filter(
-          message ->
-              switch (message.kind()) {
-                case ELECTION_REQUEST -> {
-                  request.complete(System.nanoTime());
-                  yield false;
-                }
-                case PRE_VOTE -> {
-                  if (request.isDone() && message.from().equals(stalled)) {
-                    candidacy.complete(System.nanoTime());
-                  }
-                  yield message.from().equals(stalled);
-                }
-                case ENTRY -> candidacy.isDone();
-                default -> true;
-              });
+      cluster.filter(message ->
+          switch (message.kind()) {
+            case ELECTION_REQUEST -> {
+              request.complete(System.nanoTime());
+              yield false;
+            }
+            case PRE_VOTE -> {
+              if (request.isDone() && message.from().equals(stalled)) {
+                candidacy.complete(System.nanoTime());
+              }
+              yield message.from().equals(stalled);
+            }
+            case ENTRY -> candidacy.isDone();
+            default -> true;
+          });
 
       var _ = cluster.propose(stalled);
 

@@ -173,11 +173,10 @@ final class ScheduledCluster implements AutoCloseable {
   CompletableFuture<Boolean> propose(String node) {
     long token = tokens.incrementAndGet();
     return group(node)
-        .map(
-            group ->
-                group
-                    .propose(TestCluster.token(token))
-                    .handle((_, error) -> error == null && confirmed.add(token)))
+        .map(group ->
+            group
+                .propose(TestCluster.token(token))
+                .handle((_, error) -> error == null && confirmed.add(token)))
         .orElse(CompletableFuture.completedFuture(false));
   }
 
@@ -187,9 +186,8 @@ final class ScheduledCluster implements AutoCloseable {
         "commit",
         () ->
             leader()
-                .filter(
-                    node ->
-                        propose(node).copy().completeOnTimeout(false, 1, TimeUnit.SECONDS).join())
+                .filter(node ->
+                    propose(node).copy().completeOnTimeout(false, 1, TimeUnit.SECONDS).join())
                 .isPresent());
   }
 
@@ -220,11 +218,10 @@ final class ScheduledCluster implements AutoCloseable {
     if (now.committed() && !now.nodes().equals(voters)) {
       List<Member> next = voters.stream().flatMap(node -> members.member(node).stream()).toList();
       FutureTask<Boolean> change =
-          new FutureTask<>(
-              () -> {
-                leader.changeMembers(GROUP, now.nodes(), next);
-                return true;
-              });
+          new FutureTask<>(() -> {
+            leader.changeMembers(GROUP, now.nodes(), next);
+            return true;
+          });
       // After a failure, the next leader gets the request again. A change can also hang.
       Uninterruptibles.joinUninterruptibly(Thread.startVirtualThread(change), TestTimeout.MAX);
     }
@@ -349,12 +346,11 @@ final class ScheduledCluster implements AutoCloseable {
       }
       try (RaftHost running = create()) {
         running.start();
-        running.onBroken(
-            error -> {
-              if (!isKilled) {
-                errors.add(error);
-              }
-            });
+        running.onBroken(error -> {
+          if (!isKilled) {
+            errors.add(error);
+          }
+        });
         host = Optional.of(running);
         kills.acquireUninterruptibly();
         host = Optional.empty();

@@ -37,17 +37,16 @@ final class Trials {
     List<String> missed = new CopyOnWriteArrayList<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(CONCURRENT)) {
       for (String name : names) {
-        threads.execute(
-            () -> {
-              try {
-                if (failures.isEmpty() && !Objects.requireNonNull(trials.get(name)).call()) {
-                  missed.add(name);
-                }
-              } catch (Exception | AssertionError e) {
-                LOG.error("trial failed scenario={} trial={}", scenario, name, e);
-                failures.add(name + ": " + e);
-              }
-            });
+        threads.execute(() -> {
+          try {
+            if (failures.isEmpty() && !Objects.requireNonNull(trials.get(name)).call()) {
+              missed.add(name);
+            }
+          } catch (Exception | AssertionError e) {
+            LOG.error("trial failed scenario={} trial={}", scenario, name, e);
+            failures.add(name + ": " + e);
+          }
+        });
       }
     }
     assertThat(failures).as("failed trials of %s", scenario).isEmpty();

@@ -136,11 +136,10 @@ class RackPropertyTest {
     private void step() {
       list.placement()
           .shards()
-          .forEach(
-              (group, placed) -> {
-                placed.copying().forEach(node -> store(list.withCopied(group, node)));
-                placed.leaving().forEach(node -> store(list.without(group, node)));
-              });
+          .forEach((group, placed) -> {
+            placed.copying().forEach(node -> store(list.withCopied(group, node)));
+            placed.leaving().forEach(node -> store(list.without(group, node)));
+          });
       for (Member member : list.present()) {
         if (member.state() == State.JOINING) {
           list.member(member.replaces())

@@ -40,12 +40,7 @@ final class MappedRequestsTest {
 
     assertThat(sent)
         .isEqualTo(read)
-        .allMatch(
-            each ->
-                each.getSnapshotChunk()
-                    .getFileChunks(0)
-                    .getData()
-                    .asReadOnlyByteBuffer()
-                    .isDirect());
+        .allMatch(each ->
+            each.getSnapshotChunk().getFileChunks(0).getData().asReadOnlyByteBuffer().isDirect());
   }
 }

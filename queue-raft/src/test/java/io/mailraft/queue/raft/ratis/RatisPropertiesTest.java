@@ -76,20 +76,19 @@ class RatisPropertiesTest {
 
   @Test
   void a_node_that_is_not_in_the_peers_is_rejected() {
-    assertThatThrownBy(
-            () ->
-                new RaftHostSettings(
-                    "n9",
-                    Map.of("n1", new HostPort("127.0.0.1", 7100)),
-                    Optional.empty(),
-                    "c",
-                    Path.of("x"),
-                    Duration.ofSeconds(1),
-                    Optional.empty(),
-                    Path.of("cluster.secret"),
-                    1,
-                    1 << 23,
-                    InstantSource.system()))
+    assertThatThrownBy(() ->
+            new RaftHostSettings(
+                "n9",
+                Map.of("n1", new HostPort("127.0.0.1", 7100)),
+                Optional.empty(),
+                "c",
+                Path.of("x"),
+                Duration.ofSeconds(1),
+                Optional.empty(),
+                Path.of("cluster.secret"),
+                1,
+                1 << 23,
+                InstantSource.system()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("n9");
   }

@@ -103,14 +103,13 @@ class SocketOwnerTest {
       try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
         List<Socket> open = connect(server, 100);
         FutureTask<Integer> lookups =
-            new FutureTask<>(
-                () -> {
-                  int missed = 0;
-                  for (int i = 0; i < 5_000; i++) {
-                    missed += owner(open.get(i % open.size())).isEmpty() ? 1 : 0;
-                  }
-                  return missed;
-                });
+            new FutureTask<>(() -> {
+              int missed = 0;
+              for (int i = 0; i < 5_000; i++) {
+                missed += owner(open.get(i % open.size())).isEmpty() ? 1 : 0;
+              }
+              return missed;
+            });
         Thread.ofPlatform().daemon().start(lookups);
         while (!lookups.isDone()) {
           for (Socket socket : connect(server, 100)) {

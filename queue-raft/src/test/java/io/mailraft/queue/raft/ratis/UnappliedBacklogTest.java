@@ -54,11 +54,10 @@ class UnappliedBacklogTest {
     backlog.awaitRoom(AppendEntriesRequestProto.getDefaultInstance());
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<?> third =
-          threads.submit(
-              () -> {
-                backlog.awaitRoom(append(3));
-                return true;
-              });
+          threads.submit(() -> {
+            backlog.awaitRoom(append(3));
+            return true;
+          });
       TestCluster.await("a request that waits", () -> appliedIndex.waiting() == 1);
       assertThat(third.isDone()).isFalse();
       markApplied(1);
@@ -78,11 +77,10 @@ class UnappliedBacklogTest {
     otherBacklog.awaitRoom(append(1));
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<?> second =
-          threads.submit(
-              () -> {
-                otherBacklog.awaitRoom(append(2));
-                return true;
-              });
+          threads.submit(() -> {
+            otherBacklog.awaitRoom(append(2));
+            return true;
+          });
       TestCluster.await("a request that waits", () -> other.waiting() == 1);
       assertThat(second.isDone()).isFalse();
       other.advance(new AppliedPosition(1, 1, 0));

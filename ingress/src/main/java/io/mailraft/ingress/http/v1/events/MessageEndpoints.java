@@ -47,15 +47,14 @@ final class MessageEndpoints {
     MessageHistory history = access.history(exchange);
     MessageSummary message = find(exchange, history);
     Map<Integer, Estimate> estimates = estimates(exchange, message);
-    exchange.jsonStream(
-        json -> {
-          json.writeStartObject();
-          writeMessage(json, message, history.deliveries(message.id(), 1, 1));
-          json.writeArrayFieldStart("deliveries");
-          deliveries(exchange, json, message, history, estimates);
-          json.writeEndArray();
-          json.writeEndObject();
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      writeMessage(json, message, history.deliveries(message.id(), 1, 1));
+      json.writeArrayFieldStart("deliveries");
+      deliveries(exchange, json, message, history, estimates);
+      json.writeEndArray();
+      json.writeEndObject();
+    });
   }
 
   /** Returns the estimates for the first deliveries of a message, by their numbers. */
@@ -76,9 +75,8 @@ final class MessageEndpoints {
     String tag =
         QueryParameters.of(exchange, "tag")
             .filter("tag")
-            .orElseThrow(
-                () ->
-                    QueryParameters.invalid("tag", "is missing; example: /v1/estimate?tag=spring"));
+            .orElseThrow(() ->
+                QueryParameters.invalid("tag", "is missing; example: /v1/estimate?tag=spring"));
     WaitEstimates.TagEstimate estimate;
     try (LongReads.Read read = access.beginRead(exchange)) {
       estimate = access.estimates(exchange, read).ofTag(tag);
@@ -103,18 +101,17 @@ final class MessageEndpoints {
     }
     exchange.hold(
         page.events(), event -> event.what().getSerializedSize() + event.recipient().length());
-    exchange.jsonStream(
-        json -> {
-          json.writeStartObject();
-          json.writeStringField("id", message.id().toString());
-          json.writeArrayFieldStart("events");
-          for (MessageEvent event : page.events()) {
-            events.write(json, event);
-          }
-          json.writeEndArray();
-          next(json, page.next());
-          json.writeEndObject();
-        });
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeStringField("id", message.id().toString());
+      json.writeArrayFieldStart("events");
+      for (MessageEvent event : page.events()) {
+        events.write(json, event);
+      }
+      json.writeEndArray();
+      next(json, page.next());
+      json.writeEndObject();
+    });
   }
 
   private static EventPage page(
@@ -148,26 +145,25 @@ final class MessageEndpoints {
                 + match.deliveries().stream()
                     .mapToInt(listed -> listed.delivery().getSerializedSize())
                     .sum());
-    exchange.jsonStream(
-        json -> {
+    exchange.jsonStream(json -> {
+      json.writeStartObject();
+      json.writeArrayFieldStart("messages");
+      for (MessagePage.Match match : page.messages()) {
+        json.writeStartObject();
+        writeMessage(json, match.message(), match.deliveries());
+        json.writeArrayFieldStart("deliveries");
+        for (ListedDelivery listed : match.deliveries()) {
           json.writeStartObject();
-          json.writeArrayFieldStart("messages");
-          for (MessagePage.Match match : page.messages()) {
-            json.writeStartObject();
-            writeMessage(json, match.message(), match.deliveries());
-            json.writeArrayFieldStart("deliveries");
-            for (ListedDelivery listed : match.deliveries()) {
-              json.writeStartObject();
-              delivery(json, listed);
-              json.writeEndObject();
-            }
-            json.writeEndArray();
-            json.writeEndObject();
-          }
-          json.writeEndArray();
-          next(json, page.next().map(MessageId::toString).map(access.cursors()::encrypt));
+          delivery(json, listed);
           json.writeEndObject();
-        });
+        }
+        json.writeEndArray();
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+      next(json, page.next().map(MessageId::toString).map(access.cursors()::encrypt));
+      json.writeEndObject();
+    });
   }
 
   private static void next(JsonGenerator json, Optional<String> next) throws IOException {
