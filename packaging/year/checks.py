@@ -19,6 +19,7 @@ class Message:
     kind: str  # of the receiver in the model
     expected: str  # type of its last event
     ended: float = math.inf  # Unix seconds
+    is_deferred: bool = False
     doubtful_submissions: int = 0
     interruptions: int = 0  # power failures while it was open
     arrivals: list = dataclasses.field(default_factory=list)  # for each, whether text and signature were right

@@ -51,7 +51,10 @@ class Ledger:
                 self.moved = time.monotonic()
 
     def on_event(self, event):
-        if message := self.messages.get(event.get('recipient')):
+        message = self.messages.get(event.get('recipient'))
+        if message and event['type'] == 'deferred':
+            message.is_deferred = True
+        elif message:
             # A webhook can repeat an event.
             message.ends[event['id']] = event['type']
             message.ended = time.time()

@@ -39,7 +39,7 @@ CAMPAIGN_RECIPIENTS = 600
 CAMPAIGN_DAYS = 30
 RECEIPTS = 6
 # A jump of more than 30 minutes is an outage to the nodes, which does not count for the expiry of mail.
-SHORT_JUMP_SECONDS = 20 * 60
+SHORT_JUMP_SECONDS = 25 * 60
 LIVING_KINDS = [kind for kind in internet_model.KINDS if kind.fault != 'dead']
 PROMPT_KINDS = [kind for kind in internet_model.KINDS if checks.is_prompt(kind)]
 REFUSING_KINDS = {kind.name for kind in internet_model.KINDS if checks.refuses(kind)}
@@ -48,7 +48,7 @@ RECORD = re.compile(r'(?:missing|differs) +(A|PTR|TXT) +(\S+) +(.*\S)')
 WEBHOOK = f'''webhooks:
   endpoints:
     ledger: {{ url: "http://app.example.com:{customers.WEBHOOK_PORT}/", secret: ledger, allowedNetworks: [{surroundings.ROUTER}/32],
-              events: [delivered, bounced, expired, cancelled, suppressed] }}
+              events: [deferred, delivered, bounced, expired, cancelled, suppressed] }}
 '''
 
 
@@ -267,6 +267,7 @@ class Year:
         self.say('a campaign that includes dead receivers; the days pass in short jumps, until their mail has expired')
         self.campaign(internet_model.KINDS)
         self.await_campaign()
+        self.watch(lambda: all(each.is_deferred for each in self.ledger.open_messages()), 'the first attempts at dead hosts end')
         end = time.time() + 7 * DAY
         while self.ledger.open_messages() and time.time() < end:
             self.clock.jump(SHORT_JUMP_SECONDS)
