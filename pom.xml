@@ -66,7 +66,7 @@
     <caffeine.version>3.3.1</caffeine.version>
     <corretto-crypto-provider.version>2.5.0</corretto-crypto-provider.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <errorprone.version>2.50.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <fastcsv.version>4.4.0</fastcsv.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <!-- No newer grpc-okhttp resolves. -->
@@ -89,7 +89,7 @@
     <netty.version>4.2.22.Final</netty.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version>
     <!-- The last version before CVE-2026-22028. There is no WebJar of the versions with the fix. -->

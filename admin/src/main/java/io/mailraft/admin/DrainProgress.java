@@ -12,6 +12,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.raft.member.Member;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,7 +50,7 @@ final class DrainProgress {
                   .setStopObstacle(stopObstacle(node, answers, state.drains().keySet()))
                   .build());
         });
-    return drains;
+    return Collections.unmodifiableMap(drains);
   }
 
   /**

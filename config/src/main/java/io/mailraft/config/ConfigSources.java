@@ -69,7 +69,7 @@ public record ConfigSources(Optional<Path> file, Map<String, String> environment
         throw new ConfigException(directory + ": cannot read the directory: " + e.getMessage(), e);
       }
     }
-    return files;
+    return List.copyOf(files);
   }
 
   /** Returns the files and the directory whose changes can change the settings. */

@@ -163,6 +163,6 @@ final class SicknessObserver {
         reports.add(member.id() + " reports " + node.getName() + " with " + node.getFaultsList());
       }
     }
-    return reports;
+    return List.copyOf(reports);
   }
 }

@@ -61,7 +61,7 @@ final class DmarcCheck {
                     "Gmail, Yahoo and Microsoft reject the mail of bulk senders.")
                 .remedy(example(domain)));
       }
-      return findings;
+      return List.copyOf(findings);
     } catch (DnsFailureException e) {
       return List.of(ReverseDnsCheck.failed(TOPIC, e));
     }

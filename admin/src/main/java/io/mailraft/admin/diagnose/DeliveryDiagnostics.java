@@ -127,7 +127,7 @@ public final class DeliveryDiagnostics {
     if (reasons.isEmpty()) {
       reasons.add(limited(question.getDomain(), status, status.limit().get()));
     }
-    return reasons;
+    return List.copyOf(reasons);
   }
 
   private Reason limited(String domain, DomainStatus status, DomainStatus.LimitCause limit) {

@@ -183,7 +183,7 @@ final class SourceChecks {
         }
       }
     }
-    return findings;
+    return List.copyOf(findings);
   }
 
   /** Checks that the headings of a package-info.java are in order and have text. */
@@ -211,7 +211,7 @@ final class SourceChecks {
     if (!text.contains("@NullMarked")) {
       findings.add(new Finding(file.path(), file.lines().size(), "the package is not @NullMarked"));
     }
-    return findings;
+    return List.copyOf(findings);
   }
 
   private static String body(String text, int from) {
@@ -257,7 +257,7 @@ final class SourceChecks {
     if (first.isEmpty()) {
       findings.add(new Finding(file.path(), 1, "the page has no title"));
     }
-    return findings;
+    return List.copyOf(findings);
   }
 
   static List<Finding> registryHosts(SourceFile file) {

@@ -171,7 +171,7 @@ public final class ReceiverTable {
         }
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 
   @Override

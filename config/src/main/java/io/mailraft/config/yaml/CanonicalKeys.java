@@ -1,6 +1,7 @@
 package io.mailraft.config.yaml;
 
 import io.mailraft.config.problem.ConfigProblems;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,7 +72,7 @@ public final class CanonicalKeys {
                 + "; keep one");
       }
     }
-    return entries;
+    return Collections.unmodifiableMap(entries);
   }
 
   /** Returns the canonical key; empty if the key is invalid, which is noted as a problem. */

@@ -26,6 +26,7 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -166,7 +167,7 @@ public final class SignatureVerifier {
         return Map.of();
       }
     }
-    return tags;
+    return Collections.unmodifiableMap(tags);
   }
 
   /** Returns the named fields, and then the signature without the value of its tag b (3.7). */

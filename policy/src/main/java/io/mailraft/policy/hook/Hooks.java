@@ -297,7 +297,7 @@ public final class Hooks implements AutoCloseable {
         hooks.add(bind(config.name(), sender, config.limits(), sender));
       }
     }
-    return hooks;
+    return List.copyOf(hooks);
   }
 
   private BoundHook bind(String name, Object hook, HookLimits limits, AutoCloseable resource) {

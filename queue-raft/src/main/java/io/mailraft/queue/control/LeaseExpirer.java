@@ -146,7 +146,7 @@ public final class LeaseExpirer implements RaftGroupHandle.Listener {
         renewedNanos.put(ref(holder), now);
       }
     }
-    return expired;
+    return List.copyOf(expired);
   }
 
   private static LeaseRef ref(NodeRecord node) {

@@ -162,9 +162,7 @@ public record SpfRecord(List<Directive> directives, Optional<String> redirect) {
             ? new Mechanism.A(domain, four, six)
             : new Mechanism.Mx(domain, four, six);
       }
-      case "ip4", "ip6" -> {
-        yield network(term, value.orElse(""), prefixes, name.equals("ip4") ? 4 : 16);
-      }
+      case "ip4", "ip6" -> network(term, value.orElse(""), prefixes, name.equals("ip4") ? 4 : 16);
       case "include", "exists", "ptr" -> {
         // Here a slash belongs to the domain.
         Optional<String> whole = value.map(domain -> domain + prefixes);

@@ -112,7 +112,7 @@ public final class ClaimQueue {
       messages.remove(id);
       turns.remove(id);
     }
-    return taken;
+    return List.copyOf(taken);
   }
 
   private static boolean hasSameContent(ActiveClaim one, ActiveClaim other) {

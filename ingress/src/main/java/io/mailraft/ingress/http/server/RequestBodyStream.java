@@ -115,20 +115,18 @@ final class RequestBodyStream extends BlockInputStream implements Subscriber<Htt
 
   /** Waits for the next block. Returns false at the end of the body. */
   private boolean next() throws IOException {
-    switch (await()) {
+    return switch (await()) {
       case Event.Block(HttpData data) -> {
         block = data.array();
         position = 0;
         start.write(block, 0, Math.min(block.length, startBytes - start.size()));
         subscription.ifPresent(open -> open.request(1));
-        return true;
+        yield true;
       }
-      case Event.End end -> {
-        return false;
-      }
+      case Event.End _ -> false;
       case Event.Failure(Throwable cause) ->
           throw new ClientDisconnectedException("client disconnected during the request", cause);
-    }
+    };
   }
 
   private Event await() throws IOException {

@@ -37,7 +37,7 @@ public record PluginFiles(Path directory) {
       throw new IOException("not installed; copy it to " + jar.toAbsolutePath());
     }
     jars.sort(null);
-    return jars;
+    return List.copyOf(jars);
   }
 
   /** Returns a text that changes with the jars of a plugin. */

@@ -70,7 +70,7 @@ public final class SubjectWords {
     for (int i = 0; i < characters.length - 1; i++) {
       pairs.add(new String(characters, i, 2));
     }
-    return pairs;
+    return List.copyOf(pairs);
   }
 
   private static boolean isPartOfWord(int character) {
