@@ -40,6 +40,8 @@ CAMPAIGN_DAYS = 30
 RECEIPTS = 6
 # A jump of more than 30 minutes is an outage to the nodes, which does not count for the expiry of mail.
 SHORT_JUMP_SECONDS = 25 * 60
+# Mail expires at its first attempt after five days. Its last retries are almost five hours apart.
+EXPIRY_SECONDS = 5.5 * DAY
 LIVING_KINDS = [kind for kind in internet_model.KINDS if kind.fault != 'dead']
 PROMPT_KINDS = [kind for kind in internet_model.KINDS if checks.is_prompt(kind)]
 REFUSING_KINDS = {kind.name for kind in internet_model.KINDS if checks.refuses(kind)}
@@ -218,8 +220,8 @@ class Year:
 
     # Days.
 
-    def next_day(self):
-        self.clock.jump(DAY)
+    def next_day(self, days=1):
+        self.clock.jump(days * DAY)
         time.sleep(FOLLOW_SECONDS)
 
     def receipts(self, kinds=None):
@@ -230,10 +232,10 @@ class Year:
         self.newsletter.send(self.internet.recipients(CAMPAIGN_RECIPIENTS, kinds or LIVING_KINDS))
 
     def ordinary_day(self):
+        """Lives through the next day from Monday to Friday."""
         end = time.monotonic() + DAY_SECONDS
-        self.next_day()
-        if datetime.date.today().isoweekday() <= 5:
-            self.receipts()
+        self.next_day({5: 3, 6: 2}.get(datetime.date.today().isoweekday(), 1))
+        self.receipts()
         if self.clock.day >= self.campaign_day + CAMPAIGN_DAYS:
             self.measure_disks()
             self.campaign()
@@ -268,14 +270,15 @@ class Year:
         self.campaign(internet_model.KINDS)
         self.await_campaign()
         self.watch(lambda: all(each.is_deferred for each in self.ledger.open_messages()), 'the first attempts at dead hosts end')
-        end = time.time() + 7 * DAY
+        end = time.time() + EXPIRY_SECONDS
         while self.ledger.open_messages() and time.time() < end:
             self.clock.jump(SHORT_JUMP_SECONDS)
             time.sleep(1)
-            self.look()
+            # Each call stops the jumps for several seconds.
+            if self.look():
+                self.status_due += 3 * STATUS_SECONDS
             self.back_up()
-        if self.ledger.open_messages():
-            self.find([f'{len(self.ledger.open_messages())} messages have not ended after a week'])
+        self.watch(lambda: not self.ledger.open_messages(), 'the mail for dead hosts expires')
 
     def reboots(self):
         for machine in self.machines:
@@ -314,7 +317,7 @@ class Year:
         self.await_campaign()
 
     def first_name_server_fails(self):
-        with self.fault('the first name server fails for five days'), surroundings.dropped(f'ip daddr {surroundings.NAME_SERVERS[0]}'):
+        with self.fault('the first name server fails for a week'), surroundings.dropped(f'ip daddr {surroundings.NAME_SERVERS[0]}'):
             self.campaign()
             self.await_campaign()
             for _ in range(5):
@@ -339,7 +342,7 @@ class Year:
 
     def machine_is_replaced(self):
         lost = self.machines[2]
-        with self.fault(f'{lost.name} dies during a campaign, and is replaced after three days', is_effect=of_nodes(lost.node, 'n4'), refuses_clients=True):
+        with self.fault(f'{lost.name} dies during a campaign, and is replaced after three working days', is_effect=of_nodes(lost.node, 'n4'), refuses_clients=True):
             self.campaign()
             self.watch(lambda: self.ledger.waiting() < CAMPAIGN_RECIPIENTS // 2, 'the campaign is under way')
             self.cut_power([lost])
