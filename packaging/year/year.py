@@ -304,7 +304,7 @@ class Year:
             return of_nodes(*(each.node for each in self.machines))(problem) or of_kind('shard-out', 'zone-unserved', 'standstill')(problem)
         self.campaign()
         self.watch(lambda: self.ledger.waiting() < CAMPAIGN_RECIPIENTS // 2, 'the campaign is under way')
-        with self.fault('the power fails during a campaign; after three days, one machine returns first', of_kind('no-majority', 'node-down'),
+        with self.fault('the power fails during a campaign; after three days, one machine returns first', of_kind('no-majority', 'node-down', 'election'),
                         is_effect, True):
             self.cut_power(self.machines)
             self.clock.jump(3 * DAY)
