@@ -40,8 +40,8 @@ CAMPAIGN_DAYS = 30
 RECEIPTS = 6
 # A jump of more than 30 minutes is an outage to the nodes, which does not count for the expiry of mail.
 SHORT_JUMP_SECONDS = 25 * 60
-# Mail expires at its first attempt after five days. Its last retries are almost five hours apart.
-EXPIRY_SECONDS = 5.5 * DAY
+# Mail expires at its first attempt after this time.
+EXPIRY_SECONDS = 5 * DAY
 LIVING_KINDS = [kind for kind in internet_model.KINDS if kind.fault != 'dead']
 PROMPT_KINDS = [kind for kind in internet_model.KINDS if checks.is_prompt(kind)]
 REFUSING_KINDS = {kind.name for kind in internet_model.KINDS if checks.refuses(kind)}
@@ -278,7 +278,14 @@ class Year:
             if self.look():
                 self.status_due += 3 * STATUS_SECONDS
             self.back_up()
-        self.watch(lambda: not self.ledger.open_messages(), 'the mail for dead hosts expires')
+
+        def has_expired():
+            """An attempt can last from before the expiry until now. It is deferred, so the clocks must reach one more retry."""
+            if time.monotonic() > self.clock.jumped + REPORT_SECONDS:
+                self.clock.jump(SHORT_JUMP_SECONDS)
+                self.back_up()
+            return not self.ledger.open_messages()
+        self.watch(has_expired, 'the mail for dead hosts expires', 2 * ARRIVAL_SECONDS)
 
     def reboots(self):
         for machine in self.machines:
