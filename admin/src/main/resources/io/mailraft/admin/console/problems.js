@@ -16,8 +16,11 @@ const CHOICES_MAX = 100;
 /** Kinds whose problems differ only in their texts. */
 const TEXT_KINDS = ["notice", "certificate", "credential", "file", "dns-record", "backup"];
 
+/** Kinds that turn into another kind if they last. Both use one row, so that the first one is not shown as solved. */
+const LATER_KINDS = { "node-not-ready": "node-down", election: "no-majority" };
+
 const identity = (problem) =>
-  [problem.kind, problem.zone, problem.receiver, problem.source, problem.domain, problem.node, problem.account, problem.actionId, (TEXT_KINDS.includes(problem.kind) || problem.account) && problem.text, problem.kind === "file" && problem.cause].join("|");
+  [LATER_KINDS[problem.kind] ?? problem.kind, problem.zone, problem.receiver, problem.source, problem.domain, problem.node, problem.account, problem.actionId, (TEXT_KINDS.includes(problem.kind) || problem.account) && problem.text, problem.kind === "file" && problem.cause].join("|");
 
 export function ProblemList({ problems }) {
   const [rows, hover] = useSteadyRows(problems, identity);
