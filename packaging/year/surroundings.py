@@ -30,6 +30,8 @@ NAME_SERVERS = ('192.0.2.53', '198.51.100.53')
 ACME_DIRECTORY = f'https://{ROUTER}:14000/dir'
 DELAY_SECONDS = 0.005
 FIREWALL_IDLE_SECONDS = 120
+# Longer than any pause between two requests of a running order.
+ORDER_SILENCE_SECONDS = 15
 DAY = 86_400
 PTR, TXT = 12, 16
 TUNSETIFF, IFF_TUN_NO_PI = 0x400454ca, 0x1001
@@ -129,6 +131,8 @@ class Internet(internet_model.Internet):
             '-addext', f'subjectAltName=IP:{ROUTER}', '-keyout', self.certificate.key, '-out', self.certificate.file)
         super().__init__(seed, self.certificate)
         self._on_arrival = on_arrival
+        self._authority_log, self._authority_log_bytes = None, 0
+        self._authority_active = 0  # monotonic seconds
         sockets = [socket.create_server(('', 25)), *(socket.socket(type=socket.SOCK_DGRAM) for _ in NAME_SERVERS)]
         for each, address in zip(sockets[1:], NAME_SERVERS):
             each.bind((address, 53))
@@ -168,7 +172,8 @@ class Internet(internet_model.Internet):
         settings.write_text(json.dumps({'pebble': {
             'listenAddress': f'{ROUTER}:14000', 'managementListenAddress': f'{ROUTER}:15000', 'httpPort': 80,
             'certificate': str(self.certificate.file), 'privateKey': str(self.certificate.key), 'certificateValidityPeriod': 90 * DAY}}))
-        with open(logs / 'pebble.log', 'wb') as log:
+        self._authority_log = logs / 'pebble.log'
+        with open(self._authority_log, 'wb') as log:
             subprocess.Popen(['pebble', '-config', settings, '-dnsserver', f'{NAME_SERVERS[1]}:53'], stdout=log, stderr=log,
                              env={'PATH': os.environ['PATH'], 'PEBBLE_VA_NOSLEEP': '1', **clock.environment})
         wait_until(lambda: ':15000' in run('ss', '-Hltn'), 'pebble listens')
@@ -176,6 +181,13 @@ class Internet(internet_model.Internet):
                                              urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.certificate.file)))
         with opener.open(f'https://{ROUTER}:15000/roots/0', timeout=60) as root:
             return ssl.create_default_context(cadata=root.read().decode())
+
+    def has_running_order(self):
+        """An order begins with a request for the directory. It ends with the download of the certificate, or with silence."""
+        log = self._authority_log.read_bytes()
+        if len(log) != self._authority_log_bytes:
+            self._authority_log_bytes, self._authority_active = len(log), time.monotonic()
+        return log.rfind(b'GET /dir ') > log.rfind(b'POST /certZ/ ') and time.monotonic() < self._authority_active + ORDER_SILENCE_SECONDS
 
 
 class Machine:

@@ -220,8 +220,13 @@ class Year:
 
     # Days.
 
+    def jump(self, seconds):
+        """Moves the clocks, but not during the order of a certificate: its authorizations would expire."""
+        surroundings.wait_until(lambda: not self.internet.has_running_order(), 'the order of a certificate ends')
+        self.clock.jump(seconds)
+
     def next_day(self, days=1):
-        self.clock.jump(days * DAY)
+        self.jump(days * DAY)
         time.sleep(FOLLOW_SECONDS)
 
     def receipts(self, kinds=None):
@@ -272,7 +277,7 @@ class Year:
         self.watch(lambda: all(each.is_deferred for each in self.ledger.open_messages()), 'the first attempts at dead hosts end')
         end = time.time() + EXPIRY_SECONDS
         while self.ledger.open_messages() and time.time() < end:
-            self.clock.jump(SHORT_JUMP_SECONDS)
+            self.jump(SHORT_JUMP_SECONDS)
             time.sleep(1)
             # Each call stops the jumps for several seconds.
             if self.look():
@@ -282,7 +287,7 @@ class Year:
         def has_expired():
             """An attempt can last from before the expiry until now. It is deferred, so the clocks must reach one more retry."""
             if time.monotonic() > self.clock.jumped + REPORT_SECONDS:
-                self.clock.jump(SHORT_JUMP_SECONDS)
+                self.jump(SHORT_JUMP_SECONDS)
                 self.back_up()
             return not self.ledger.open_messages()
         self.watch(has_expired, 'the mail for dead hosts expires', 2 * ARRIVAL_SECONDS)
@@ -306,15 +311,19 @@ class Year:
             each.interruptions += 1
 
     def weekend_without_power(self):
+        def names_cause(problem):
+            """After the election, commits still wait for the replicas of the nodes that are starting."""
+            is_starting = of_kind('node-not-ready')(problem) and mentions('has not compared its replicas')(problem)
+            return is_starting or of_kind('no-majority', 'node-down', 'election')(problem)
+
         def is_effect(problem):
             """After the first election, mail waits for the other elections and for new leases."""
             return of_nodes(*(each.node for each in self.machines))(problem) or of_kind('shard-out', 'zone-unserved', 'standstill')(problem)
         self.campaign()
         self.watch(lambda: self.ledger.waiting() < CAMPAIGN_RECIPIENTS // 2, 'the campaign is under way')
-        with self.fault('the power fails during a campaign; after three days, one machine returns first', of_kind('no-majority', 'node-down', 'election'),
-                        is_effect, True):
+        with self.fault('the power fails during a campaign; after three days, one machine returns first', names_cause, is_effect, True):
             self.cut_power(self.machines)
-            self.clock.jump(3 * DAY)
+            self.jump(3 * DAY)
             self.machines[1].boot()
             self.receipts()
             self.watch_for(OUTAGE_SECONDS)
@@ -338,7 +347,7 @@ class Year:
             self.watch_for(OUTAGE_SECONDS)
         # The cause is gone, but deferred mail still waits for its retry. The jump saves most of that time.
         self.watch_for(3 * STATUS_SECONDS)
-        self.clock.jump(SHORT_JUMP_SECONDS)
+        self.jump(SHORT_JUMP_SECONDS)
         self.await_mail()
 
     def both_name_servers_fail(self):
