@@ -58,13 +58,13 @@ public final class SilentLinks implements AutoCloseable {
     connections.forEach(connection -> connection.silent = true);
   }
 
-  /** Returns the longest time since one of the open connections has carried data. */
+  /** Returns the longest time in which one of the open connections has carried no data, so far. */
   public Duration longestSilence() {
     long now = System.nanoTime();
     return Duration.ofNanos(
         connections.stream()
             .filter(each -> !each.ended)
-            .mapToLong(each -> now - each.usedNanos)
+            .mapToLong(each -> Math.max(now - each.usedNanos, each.longestGapNanos.get()))
             .max()
             .orElseThrow());
   }
@@ -114,6 +114,7 @@ public final class SilentLinks implements AutoCloseable {
 
   private static final class Connection {
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong longestGapNanos = new AtomicLong();
     private volatile long usedNanos = System.nanoTime();
     private volatile boolean ended;
     private volatile boolean silent;
@@ -124,7 +125,9 @@ public final class SilentLinks implements AutoCloseable {
         InputStream in = from.getInputStream();
         OutputStream out = target.getOutputStream();
         for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
-          usedNanos = System.nanoTime();
+          long now = System.nanoTime();
+          longestGapNanos.accumulateAndGet(now - usedNanos, Math::max);
+          usedNanos = now;
           bytes.addAndGet(read);
           if (!silent) {
             out.write(buffer, 0, read);

@@ -31,7 +31,8 @@ class KeepaliveTest {
 
       Thread.sleep(Duration.ofSeconds(35)); // The quiet time is the subject of the test.
 
-      assertThat(links.longestSilence()).isLessThan(Duration.ofSeconds(30));
+      // The server sends its own ping after 30 s, which is too late and must not pass.
+      assertThat(links.longestSilence()).isLessThan(Duration.ofSeconds(25));
     }
   }
 }
