@@ -76,13 +76,23 @@ def describe(problem):
     return f'{problem["severity"]} {problem["kind"]}: {problem["text"]} ({problem.get("cause", "")})'
 
 
+def is_of_missing_node(problem):
+    """Returns whether a problem says that a node is down, or that commits still wait for its replicas."""
+    return problem['kind'] == 'node-down' or problem['kind'] == 'node-not-ready' and 'has not compared its replicas' in problem.get('cause', '')
+
+
+def explain_standstill(problems):
+    """Returns whether problems that name a fault suffice. One missing node does not, because the other two must do its work."""
+    return not all(map(is_of_missing_node, problems)) or len({each['node'] for each in problems}) >= 2
+
+
 def of_status(status, faults):
     """A standstill of more than a minute needs its cause, and each problem needs a reason."""
     present = [each for each in faults if each.covers(status.moment)]
     if status.standstill_seconds > STANDSTILL_SECONDS:
         # Mail can still stand when its fault is long over.
         causes = [each for each in faults if each.start <= status.moment and each.end + RECOVERY_SECONDS >= status.moment - status.standstill_seconds]
-        if not any(fault.names_cause(problem) for fault in causes for problem in status.problems):
+        if not explain_standstill([problem for fault in causes for problem in status.problems if fault.names_cause(problem)]):
             yield f'mail stands still, and status does not name the cause ({", ".join(each.name for each in causes) or "no fault"})'
         present = causes + present
     for problem in status.problems:

@@ -12,8 +12,8 @@ FAULT = checks.Fault('no name server', lambda problem: problem == NO_DNS, lambda
 MESSAGE = checks.Message('a@example.net', 'shop.example', 'large', 'delivered', arrivals=[True], ends={'1': 'delivered'})
 
 
-def status(moment, problems, standstill=0, exit_status=0, kinds=()):
-    return list(checks.of_status(checks.Status(moment, 0, 'n1', exit_status, problems, standstill, set(kinds)), [FAULT]))
+def status(moment, problems, standstill=0, exit_status=0, kinds=(), fault=FAULT):
+    return list(checks.of_status(checks.Status(moment, 0, 'n1', exit_status, problems, standstill, set(kinds)), [fault]))
 
 
 def message(**changes):
@@ -27,6 +27,14 @@ class ChecksTest(unittest.TestCase):
         self.assertTrue(status(170, [WEBHOOK], standstill=70))
         self.assertTrue(status(300, [], standstill=200))
         self.assertTrue(status(900, [DEAD], standstill=70, kinds=['dead']))
+
+    def test_one_missing_node_explains_no_standstill(self):
+        down = {'severity': 'critical', 'kind': 'node-down', 'text': 'down', 'node': 'n1'}
+        starting = {'severity': 'warning', 'kind': 'node-not-ready', 'text': 'not ready', 'node': 'n3', 'cause': 'it has not compared its replicas'}
+        fault = dataclasses.replace(FAULT, names_cause=checks.is_of_missing_node)
+        self.assertFalse(status(170, [down, starting], standstill=70, fault=fault))
+        self.assertTrue(status(170, [down], standstill=70, fault=fault))
+        self.assertTrue(status(170, [starting], standstill=70, fault=fault))
 
     def test_a_problem_needs_a_reason(self):
         self.assertFalse(status(250, [NO_DNS]))

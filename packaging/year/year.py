@@ -312,9 +312,7 @@ class Year:
 
     def weekend_without_power(self):
         def names_cause(problem):
-            """After the election, commits still wait for the replicas of the nodes that are starting."""
-            is_starting = of_kind('node-not-ready')(problem) and mentions('has not compared its replicas')(problem)
-            return is_starting or of_kind('no-majority', 'node-down', 'election')(problem)
+            return checks.is_of_missing_node(problem) or of_kind('no-majority', 'election')(problem)
 
         def is_effect(problem):
             """After the first election, mail waits for the other elections and for new leases."""
