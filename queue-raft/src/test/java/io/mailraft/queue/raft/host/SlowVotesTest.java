@@ -1,0 +1,59 @@
+package io.mailraft.queue.raft.host;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
+import io.mailraft.queue.raft.group.GroupReplica;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.apache.ratis.server.storage.RaftStorageImpl;
+import org.apache.ratis.server.storage.RaftStorageMetadata;
+import org.apache.ratis.server.storage.RaftStorageMetadataFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Elections while all disks are slow. */
+@InTier(Tier.CLUSTER)
+class SlowVotesTest {
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Exceeds two election timeouts, and the deadline that Ratis gives to a request. */
+  private static final Duration WRITE = Duration.ofMillis(3_200);
+
+  @Test
+  void i14_a_group_with_slow_disks_commits_after_a_transfer_and_after_the_loss_of_its_leader(
+      @TempDir Path directory) throws IOException {
+    try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, ELECTION_TIMEOUT)) {
+      cluster.found();
+      cluster.makeLeader(cluster.node(1));
+      cluster.verify();
+      for (int number = 1; number <= 3; number++) {
+        GroupReplica replica = (GroupReplica) cluster.group(cluster.node(number)).orElseThrow();
+        var storage = (RaftStorageImpl) replica.division().orElseThrow().getRaftStorage();
+        storage.setMetadataFile(new SlowFile(storage.getMetadataFile()));
+      }
+
+      cluster.makeLeader(cluster.node(2));
+      cluster.verify();
+
+      cluster.stop(cluster.node(2));
+      cluster.verify();
+    }
+  }
+
+  private record SlowFile(RaftStorageMetadataFile file) implements RaftStorageMetadataFile {
+    @Override
+    public RaftStorageMetadata getMetadata() throws IOException {
+      return file.getMetadata();
+    }
+
+    @Override
+    public void persist(RaftStorageMetadata next) throws IOException {
+      if (!next.equals(file.getMetadata())) {
+        file.persist(next);
+        Uninterruptibles.sleepUninterruptibly(WRITE);
+      }
+    }
+  }
+}
