@@ -11,6 +11,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplicaChecksum;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.GroupMetrics;
+import io.mailraft.queue.raft.RatisHooks;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.testkit.FreePorts;
 import java.nio.file.Files;
@@ -19,9 +20,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +48,29 @@ final class MembershipChangeTest {
       }
       traffic.checkAll();
     }
+  }
+
+  @Test
+  void node_that_copies_a_group_is_not_reported_as_unreachable() throws Exception {
+    Set<String> whileCopying = ConcurrentHashMap.newKeySet();
+    try (QueueCluster cluster = new QueueCluster(directory, 1, 1).startAll()) {
+      ClusterMembers members = cluster.queue("n1").members();
+      cluster.admit("late", Optional.empty());
+      QueueCluster.await("obstacle", () -> members.obstacle("late").contains("has not started"));
+      try (var _ =
+          new RatisHooks(
+              RatisHooks.SEND,
+              request -> {
+                if (request instanceof AppendEntriesRequestProto append
+                    && append.getServerRequest().getReplyId().toStringUtf8().equals("late")) {
+                  whileCopying.add(members.obstacle("late"));
+                }
+              })) {
+        cluster.start("late");
+        cluster.awaitState("late", Member.State.ACTIVE);
+      }
+    }
+    assertThat(whileCopying).isNotEmpty().noneMatch(text -> text.contains("has not started"));
   }
 
   @Test

@@ -130,6 +130,12 @@ public final class QueueCluster implements AutoCloseable {
 
   /** Admits a new node to the running cluster, and starts it. Does not wait until it has joined. */
   public Queue join(String node, Optional<String> replaced) throws Exception {
+    admit(node, replaced);
+    return open(node);
+  }
+
+  /** Adds a node to the list of members, without starting it. */
+  public void admit(String node, Optional<String> replaced) throws Exception {
     peers.put(node, new HostPort("127.0.0.1", FreePorts.free(1).getFirst()));
     sinks.putIfAbsent(node, new Sink());
     Queue any = running.values().iterator().next();
@@ -137,7 +143,6 @@ public final class QueueCluster implements AutoCloseable {
     configured.put(
         node,
         any.members().present().stream().collect(Collectors.toMap(Member::name, Member::address)));
-    return open(node);
   }
 
   /** Waits until all running nodes store new mail in this number of shards. */

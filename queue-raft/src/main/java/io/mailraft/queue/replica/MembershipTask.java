@@ -78,6 +78,8 @@ public final class MembershipTask {
       MemberList list = control.current().members();
       if (list.version() > 0 && list.isChanging()) {
         step();
+      } else {
+        report(Map.of());
       }
     } catch (QueueException | IOException e) {
       LOG.info("membership change failed, retrying reason=\"{}\"", e.getMessage());
@@ -93,11 +95,13 @@ public final class MembershipTask {
     for (RaftGroupHandle group : replicas.groups()) {
       Optional<GroupMembers> now = group.members();
       if (now.isEmpty() || !now.get().committed()) {
+        report(waiting);
         return;
       }
       if (next(group, now.get().nodes(), control.current().members(), waiting).isEmpty()) {
         continue;
       }
+      report(waiting);
       if (group.leading()) {
         change(group);
       }
@@ -110,10 +114,7 @@ public final class MembershipTask {
               waiting.put(
                   member.name(), "node " + member.replaces() + " cannot leave yet: " + reason));
     }
-    if (!waiting.equals(obstacles)) {
-      waiting.forEach((node, reason) -> LOG.info("node waits node={} reason=\"{}\"", node, reason));
-    }
-    obstacles = Map.copyOf(waiting);
+    report(waiting);
     if (replicas.groups().getFirst().leading()
         && (!copied().isEmpty()
             || !left().isEmpty()
@@ -122,6 +123,14 @@ public final class MembershipTask {
         finish();
       }
     }
+  }
+
+  /** Replaces the obstacles. One that was not found again must not stay while a group changes. */
+  private void report(Map<String, String> waiting) {
+    if (!waiting.equals(obstacles)) {
+      waiting.forEach((node, reason) -> LOG.info("node waits node={} reason=\"{}\"", node, reason));
+    }
+    obstacles = Map.copyOf(waiting);
   }
 
   private void change(RaftGroupHandle group)
