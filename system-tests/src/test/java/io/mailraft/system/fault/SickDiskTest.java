@@ -154,6 +154,30 @@ class SickDiskTest {
     }
   }
 
+  @Test
+  @Needs(Prerequisite.STRACE)
+  void nodes_with_slow_disks_take_over_from_a_dead_leader() throws Exception {
+    try (ClusterRun run = ClusterRun.start("slow-election", 3)) {
+      NodeProcess leader = run.leader();
+      List<NodeProcess> others = others(run, leader);
+      // A vote needs two syncs, which together exceed the longest election timeout.
+      try (SyscallFault _ = slow(others.get(0), 1100);
+          SyscallFault _ = slow(others.get(1), 1100)) {
+        beginFault(run, leader);
+        leader.kill();
+        awaitOtherLeaders(run, leader, "slow election");
+        for (NodeProcess other : others) {
+          run.cluster.awaitReady(other, TIMEOUT);
+        }
+        acceptOn(run, others);
+        print("slow election", "the others accept");
+        run.deliveryLedger.awaitAllArrived(TIMEOUT);
+        print("slow election", "all mail has arrived");
+      }
+      run.settle();
+    }
+  }
+
   private static SyscallFault slow(NodeProcess node, int millis) throws Exception {
     return SyscallFault.slow(node.pid(), SYNC_CALLS, Duration.ofMillis(millis));
   }
@@ -277,14 +301,7 @@ class SickDiskTest {
     List<NodeProcess> others = others(run, sick);
     acceptOn(run, others);
     print(name, "the others accept");
-    Await.until(
-        TIMEOUT,
-        "the others lead all groups",
-        () ->
-            status(run, others.getFirst()).getGroupsList().stream()
-                .map(GroupStatus::getLeader)
-                .noneMatch(leader -> leader.isEmpty() || leader.equals(sick.id())));
-    print(name, "the others lead");
+    awaitOtherLeaders(run, sick, name);
     run.deliveryLedger.awaitAllArrived(TIMEOUT);
     print(name, "all mail has arrived");
     awaitFaults(run, others.getFirst(), sick, List.of(cause));
@@ -298,6 +315,17 @@ class SickDiskTest {
     // The first mail may have been accepted before the fault had any effect.
     acceptOn(run, others);
     run.deliveryLedger.awaitAllArrived(TIMEOUT);
+  }
+
+  private void awaitOtherLeaders(ClusterRun run, NodeProcess sick, String name) throws Exception {
+    Await.until(
+        TIMEOUT,
+        "the others lead all groups",
+        () ->
+            status(run, others(run, sick).getFirst()).getGroupsList().stream()
+                .map(GroupStatus::getLeader)
+                .noneMatch(leader -> leader.isEmpty() || leader.equals(sick.id())));
+    print(name, "the others lead");
   }
 
   private void awaitRecovery(ClusterRun run, NodeProcess node, String name) throws Exception {

@@ -22,7 +22,7 @@ class SlowVotesTest {
   private static final Duration WRITE = Duration.ofMillis(3_200);
 
   @Test
-  void i14_a_group_with_slow_disks_commits_after_a_transfer_and_after_the_loss_of_its_leader(
+  void a_group_with_slow_disks_commits_after_a_transfer_and_after_the_loss_of_its_leader(
       @TempDir Path directory) throws IOException {
     try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, ELECTION_TIMEOUT)) {
       cluster.found();
