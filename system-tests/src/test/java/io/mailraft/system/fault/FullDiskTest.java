@@ -131,7 +131,7 @@ class FullDiskTest {
         }
         run.cluster.startAll(ClusterRun.TIMEOUT);
         // Most of the load is still to be sent, which takes minutes on a busy machine.
-        assertThat(load.await(ClusterRun.TIMEOUT.multipliedBy(4))).as("failed messages").isZero();
+        assertThat(load.awaitWhileProgressing(ClusterRun.TIMEOUT)).as("failed messages").isZero();
       }
       run.settle();
       assertThat(run.deliveryLedger.acceptedMessages()).isEqualTo(MESSAGES);

@@ -98,7 +98,7 @@ class SnapshotInstallTest {
                 .withBodyBytesMax(BODY_BYTES_MAX)
                 .withMessageTimeMax(TIMEOUT),
             run.deliveryLedger)) {
-      assertThat(load.await(TIMEOUT)).isZero();
+      assertThat(load.awaitWhileProgressing(ClusterRun.TIMEOUT)).isZero();
     }
   }
 

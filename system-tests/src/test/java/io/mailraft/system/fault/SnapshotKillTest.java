@@ -58,7 +58,7 @@ class SnapshotKillTest {
                     .withMessageTimeMax(ClusterRun.TIMEOUT),
                 run.deliveryLedger)) {
           // The nodes take a snapshot after each MiB, which is slow on a busy machine.
-          assertThat(load.await(ClusterRun.TIMEOUT.multipliedBy(4))).isZero();
+          assertThat(load.awaitWhileProgressing(ClusterRun.TIMEOUT)).isZero();
         }
         restarted.start();
         // A random time between the start and the end of the installation.
