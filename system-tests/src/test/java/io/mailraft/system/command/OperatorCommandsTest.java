@@ -68,14 +68,16 @@ class OperatorCommandsTest {
   }
 
   @Test
-  void each_node_shows_a_file_that_another_one_cannot_load() throws Exception {
+  void a_node_shows_all_nodes_that_cannot_load_a_file() throws Exception {
+    // The nodes share this directory.
     Path keys = Files.createDirectories(run.cluster.node("n3").configFile().resolveSibling("keys"));
     Path file = Files.writeString(keys.resolve("example.com.s1.pem"), "no key");
     try {
       Await.until(
           ClusterRun.TIMEOUT,
-          "the problem of n3",
-          () -> status(run.cluster.node("n1")).contains(file.getFileName() + " (node n3)"));
+          "the problem of all nodes",
+          () ->
+              status(run.cluster.node("n1")).contains(file.getFileName() + " (nodes n1, n2, n3)"));
     } finally {
       Files.delete(file);
     }
