@@ -46,6 +46,8 @@ build() {
   command -v mvn >/dev/null || die "mvn not found: install Maven 3.8 or later"
   printf 'mailraft: building, usually in one or two minutes; the log is %s\n' "$home/build.log" >&2
   rm -rf -- "$home/lib"
+  # The jar of an earlier version would come first in the class path.
+  rm -f -- "$root"/torture/target/mailraft-torture-*.jar
   # Generated sources of removed protobuf messages would break the build.
   rm -rf -- "$root"/*/target/generated-sources "$root"/*/target/protobuf-maven-plugin
   touch -- "$home/building"

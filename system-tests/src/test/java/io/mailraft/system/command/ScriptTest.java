@@ -278,6 +278,15 @@ class ScriptTest {
   }
 
   @Test
+  void a_build_removes_the_torture_jar_of_an_earlier_version() throws Exception {
+    Project project = new Project();
+    Path target = Files.createDirectories(project.root.resolve("torture/target"));
+    Path earlier = Files.createFile(target.resolve("mailraft-torture-0.0.1.jar"));
+    assertThat(project.ran("")).exists();
+    assertThat(earlier).doesNotExist();
+  }
+
+  @Test
   void a_build_keeps_the_jars_of_running_processes() throws Exception {
     Project project = new Project();
     ProcessBuilder builder = new ProcessBuilder(project.script.toString(), "start");
