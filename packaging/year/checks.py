@@ -82,7 +82,7 @@ def is_of_missing_node(problem):
 
 
 def explain_standstill(problems):
-    """Returns whether problems that name a fault suffice. One missing node does not, because the other two must do its work."""
+    """Returns whether these problems explain a standstill. One missing node does not, because the other two are a majority."""
     return not all(map(is_of_missing_node, problems)) or len({each['node'] for each in problems}) >= 2
 
 
