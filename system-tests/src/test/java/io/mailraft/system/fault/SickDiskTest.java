@@ -178,6 +178,28 @@ class SickDiskTest {
     }
   }
 
+  @Test
+  @Needs(Prerequisite.STRACE)
+  void a_healthy_node_takes_over_from_a_dead_leader_with_the_vote_of_a_slow_disk()
+      throws Exception {
+    try (ClusterRun run = ClusterRun.start("slow-voter", 3)) {
+      NodeProcess leader = run.leader();
+      NodeProcess healthy = others(run, leader).get(0);
+      NodeProcess sick = others(run, leader).get(1);
+      try (SyscallFault _ = slow(sick, 1100)) {
+        awaitFaults(run, healthy, sick, List.of("disk-slow"));
+        beginFault(run, leader);
+        leader.kill();
+        awaitOtherLeaders(run, leader, "slow voter");
+        run.cluster.awaitReady(healthy, TIMEOUT);
+        acceptOn(run, List.of(healthy));
+        print("slow voter", "the healthy node accepts");
+        run.deliveryLedger.awaitAllArrived(TIMEOUT);
+      }
+      run.settle();
+    }
+  }
+
   private static SyscallFault slow(NodeProcess node, int millis) throws Exception {
     return SyscallFault.slow(node.pid(), SYNC_CALLS, Duration.ofMillis(millis));
   }

@@ -12,8 +12,10 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Elections while all disks are slow. */
+/** Elections while disks are slow. */
 @InTier(Tier.CLUSTER)
 class SlowVotesTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
@@ -29,9 +31,7 @@ class SlowVotesTest {
       cluster.makeLeader(cluster.node(1));
       cluster.verify();
       for (int number = 1; number <= 3; number++) {
-        GroupReplica replica = (GroupReplica) cluster.group(cluster.node(number)).orElseThrow();
-        var storage = (RaftStorageImpl) replica.division().orElseThrow().getRaftStorage();
-        storage.setMetadataFile(new SlowFile(storage.getMetadataFile()));
+        slowDown(cluster, cluster.node(number));
       }
 
       cluster.makeLeader(cluster.node(2));
@@ -40,6 +40,35 @@ class SlowVotesTest {
       cluster.stop(cluster.node(2));
       cluster.verify();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void a_candidate_with_a_fast_disk_gets_the_deciding_vote_from_a_slow_one(
+      int size, @TempDir Path directory) throws IOException {
+    try (ScheduledCluster cluster = new ScheduledCluster(directory, size, ELECTION_TIMEOUT)) {
+      String slow = cluster.node(size);
+      cluster.found();
+      cluster.makeLeader(cluster.node(1));
+      cluster.verify();
+      slowDown(cluster, slow);
+      // With a shorter log, the slow node cannot win an election itself.
+      cluster.filter(message -> !message.involves(slow));
+      cluster.commit();
+
+      for (int number = size / 2; number >= 1; number--) {
+        cluster.stop(cluster.node(number));
+      }
+      cluster.filter(_ -> true);
+
+      cluster.verify();
+    }
+  }
+
+  private static void slowDown(ScheduledCluster cluster, String node) {
+    GroupReplica replica = (GroupReplica) cluster.group(node).orElseThrow();
+    var storage = (RaftStorageImpl) replica.division().orElseThrow().getRaftStorage();
+    storage.setMetadataFile(new SlowFile(storage.getMetadataFile()));
   }
 
   private record SlowFile(RaftStorageMetadataFile file) implements RaftStorageMetadataFile {
