@@ -3,10 +3,12 @@ package io.mailraft.queue.raft.host;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.group.GroupReplica;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.server.storage.RaftStorageMetadataFile;
@@ -61,6 +63,25 @@ class SlowVotesTest {
       }
       cluster.filter(_ -> true);
 
+      cluster.verify();
+    }
+  }
+
+  @Test
+  void a_leader_with_a_slow_disk_hands_over_to_the_only_other_node(@TempDir Path directory)
+      throws IOException {
+    try (ScheduledCluster cluster = new ScheduledCluster(directory, 3, ELECTION_TIMEOUT)) {
+      cluster.found();
+      cluster.makeLeader(cluster.node(1));
+      cluster.verify();
+      slowDown(cluster, cluster.node(1));
+      cluster.stop(cluster.node(3));
+      GroupReplica leader = (GroupReplica) cluster.group(cluster.node(1)).orElseThrow();
+
+      // This election has no pre-votes.
+      LeadershipTransfer.giveUp(leader, leader.division().orElseThrow(), List.of(cluster.node(2)));
+
+      TestCluster.await("successor", () -> cluster.leads(cluster.node(2)));
       cluster.verify();
     }
   }
