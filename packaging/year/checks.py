@@ -10,6 +10,7 @@ REPORTED_STANDSTILL_SECONDS = 40
 RECOVERY_SECONDS = 60
 # Bytes by which a data directory can differ without growth, because RocksDB and the Raft log reserve space in large steps.
 DISK_NOISE_BYTES = 4 << 20
+EXIT_UNREACHABLE = 3
 
 
 @dataclasses.dataclass
@@ -81,8 +82,11 @@ def is_of_missing_node(problem):
     return problem['kind'] == 'node-down' or problem['kind'] == 'node-not-ready' and 'has not compared its replicas' in problem.get('cause', '')
 
 
-def explain_standstill(problems):
+def explain_standstill(problems, status):
     """Returns whether these problems explain a standstill. One missing node does not, because the other two are a majority."""
+    if status.exit_status == EXIT_UNREACHABLE:
+        # Without its own node, the command knows nothing about the others. The next call asks another machine.
+        return bool(problems)
     return not all(map(is_of_missing_node, problems)) or len({each['node'] for each in problems}) >= 2
 
 
@@ -92,7 +96,7 @@ def of_status(status, faults):
     if status.standstill_seconds > STANDSTILL_SECONDS:
         # Mail can still stand when its fault is long over.
         causes = [each for each in faults if each.start <= status.moment and each.end + RECOVERY_SECONDS >= status.moment - status.standstill_seconds]
-        if not explain_standstill([problem for fault in causes for problem in status.problems if fault.names_cause(problem)]):
+        if not explain_standstill([problem for fault in causes for problem in status.problems if fault.names_cause(problem)], status):
             yield f'mail stands still, and status does not name the cause ({", ".join(each.name for each in causes) or "no fault"})'
         present = causes + present
     for problem in status.problems:

@@ -36,6 +36,12 @@ class ChecksTest(unittest.TestCase):
         self.assertTrue(status(170, [down], standstill=70, fault=fault))
         self.assertTrue(status(170, [starting], standstill=70, fault=fault))
 
+    def test_a_node_that_does_not_run_needs_a_fault_that_stops_nodes(self):
+        down = {'severity': 'critical', 'kind': 'node-down', 'text': 'cannot reach a node', 'node': 'n1'}
+        fault = dataclasses.replace(FAULT, names_cause=checks.is_of_missing_node)
+        self.assertFalse(status(170, [down], standstill=70, exit_status=checks.EXIT_UNREACHABLE, fault=fault))
+        self.assertIn('mail stands still', status(170, [down], standstill=70, exit_status=checks.EXIT_UNREACHABLE)[0])
+
     def test_a_problem_needs_a_reason(self):
         self.assertFalse(status(250, [NO_DNS]))
         self.assertFalse(status(50, [DEAD], kinds=['dead']))
