@@ -153,7 +153,12 @@ class CutOffNodeTest {
   private void assertReadsAreMarked(NodeProcess node, HttpCalls http) throws Exception {
     assertThat(CommandResult.expect(0, node, "config", "get")).contains(WARNING);
     assertThat(CommandResult.expect(1, node, "account", "show", "nobody")).contains(WARNING);
-    assertThat(CommandResult.expect(1, node, "status")).contains(WARNING, "mailraft node recover");
+    assertThat(CommandResult.expect(1, node, "status")).contains(WARNING);
+    // At first, the node cannot tell a frozen peer from an ordinary election.
+    Await.until(
+        ClusterRun.TIMEOUT,
+        "status names the remedy",
+        () -> CommandResult.expect(1, node, "status").contains("mailraft node recover"));
     for (String path : READS) {
       assertThat(call(http, "GET " + path).outdated()).as(path).isNotEmpty();
     }

@@ -221,7 +221,7 @@ class SickDiskTest {
       run.awaitLeaseExpiry(other, sick);
 
       assertThat(CommandResult.expect(1, other, "status"))
-          .contains("SICK: storage-failed", "What to do: repair the disk");
+          .contains("SICK: storage-failed", "Read-only file system", "repair the disk");
       assertThat(metrics(other))
           .contains("mailraft_node_fault{cause=\"storage-failed\",member=\"" + sick.id() + "\"} 1");
 
