@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
       "         [--address HOST:PORT] [--replace NAME] [-d DIR | -c FILE]"
     },
     description =
-        "Makes this machine a node of the cluster that created the token (\"mailraft node token\"). Writes the settings and keys from the cluster to the data directory. Start the node afterwards. If interrupted, run the command again.",
+        "Makes this machine a node of the cluster that created the token (\"mailraft node token\"). Writes the settings and keys from the cluster to the data directory. Waits up to two minutes if the other nodes are starting. Start the node afterwards. If interrupted, run the command again.",
     footer =
         "Exit status: 0 if the node can be started, 2 for a wrong command line, 74 if the cluster refuses or cannot be reached, 78 for invalid settings.")
 final class JoinCommand extends LocalCommand {

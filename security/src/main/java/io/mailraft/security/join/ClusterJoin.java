@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Join of this machine to a cluster. Writes what the node needs for its start: settings,
@@ -38,6 +39,8 @@ import java.util.function.Consumer;
  */
 public final class ClusterJoin {
   private static final int DEFAULT_PORT = 7100;
+  private static final Duration START_WAIT = Duration.ofMinutes(2);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
   private final Path dataDirectory;
   private final Path secretsKeyFile;
@@ -94,7 +97,7 @@ public final class ClusterJoin {
   }
 
   /**
-   * Joins the cluster.
+   * Joins the cluster. Waits up to two minutes for a member that does not run yet.
    *
    * @param text token in the form for operators
    * @param name name of this node; empty: the cluster chooses one
@@ -107,7 +110,7 @@ public final class ClusterJoin {
    */
   public MembershipFile join(
       String text, Optional<String> name, HostPort address, Optional<String> replaced)
-      throws IOException {
+      throws IOException, InterruptedException {
     JoinToken token = JoinToken.parse(text);
     JoinRequest request =
         program.toBuilder()
@@ -115,7 +118,6 @@ public final class ClusterJoin {
             .setNode(name.orElse(""))
             .setAddress(address.toString())
             .setReplaced(replaced.orElse(""))
-            .setClockMillis(clock.millis())
             .build();
     return token.ownCertificates()
         ? joinWithOwnCertificate(token, request, address)
@@ -123,7 +125,7 @@ public final class ClusterJoin {
   }
 
   private MembershipFile joinWithIssuedCertificate(JoinToken token, JoinRequest request)
-      throws IOException {
+      throws IOException, InterruptedException {
     if (operatorFiles.isPresent()) {
       throw new IOException(
           "the cluster issues the certificates of its nodes; remove cluster.tls from the settings of"
@@ -150,7 +152,8 @@ public final class ClusterJoin {
   }
 
   private MembershipFile joinWithOwnCertificate(
-      JoinToken token, JoinRequest request, HostPort address) throws IOException {
+      JoinToken token, JoinRequest request, HostPort address)
+      throws IOException, InterruptedException {
     PeerCertificates own =
         PeerCertificates.open(
             operatorFiles.orElseThrow(() ->
@@ -179,25 +182,43 @@ public final class ClusterJoin {
             new KeyPair(own.certificate().getPublicKey(), own.privateKey())));
   }
 
-  private static JoinResponse call(
-      JoinClient client, JoinToken token, JoinRequest request, KeyPair key) throws IOException {
-    JoinRequest complete;
+  /** Waits for members that start, because the first node is restarted just before a join. */
+  private JoinResponse call(JoinClient client, JoinToken token, JoinRequest request, KeyPair key)
+      throws IOException, InterruptedException {
+    long endNanos = System.nanoTime() + START_WAIT.toNanos();
+    for (boolean isFirst = true; ; isFirst = false) {
+      List<IOException> failures = new ArrayList<>();
+      for (HostPort member : token.members()) {
+        JoinRequest signed = sign(request, key);
+        try {
+          return client.join(member, signed);
+        } catch (JoinClient.RefusedException e) {
+          throw e;
+        } catch (IOException e) {
+          failures.add(e);
+        }
+      }
+      String reasons =
+          failures.stream().map(IOException::getMessage).collect(Collectors.joining("; "));
+      if (failures.stream().noneMatch(JoinClient.UnavailableException.class::isInstance)
+          || System.nanoTime() - endNanos >= 0) {
+        throw new IOException("no member of the cluster can be used: " + reasons);
+      }
+      if (isFirst) {
+        progress.accept(
+            "waiting up to %d s for a member (%s)".formatted(START_WAIT.toSeconds(), reasons));
+      }
+      Thread.sleep(RETRY_INTERVAL); // No event tells of a start on another machine.
+    }
+  }
+
+  /** Adds the present time, which the member compares with its clock, and the signature. */
+  private JoinRequest sign(JoinRequest request, KeyPair key) throws IOException {
     try {
-      complete = JoinProof.sign(request, key);
+      return JoinProof.sign(request.toBuilder().setClockMillis(clock.millis()).build(), key);
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot sign with the key of this machine: " + e.getMessage(), e);
     }
-    List<String> failures = new ArrayList<>();
-    for (HostPort member : token.members()) {
-      try {
-        return client.join(member, complete);
-      } catch (JoinClient.RefusedException e) {
-        throw e;
-      } catch (IOException e) {
-        failures.add(e.getMessage());
-      }
-    }
-    throw new IOException("no member of the cluster can be used: " + String.join("; ", failures));
   }
 
   private static Optional<String> firstKey(String file) {

@@ -123,16 +123,22 @@ class NodeJoinTest {
 
   /** Runs {@code node join}, and returns its output. */
   private String join(String token, int exitStatus) throws Exception {
+    return awaitJoin(startJoin(token), exitStatus);
+  }
+
+  private Process startJoin(String token) throws IOException {
     Path file = Files.writeString(directory.resolve("token"), token + "\n");
-    Process process =
-        script(
-            "n2",
-            "node",
-            "join",
-            "--token-file",
-            file.toString(),
-            "--address",
-            "127.0.0.1:" + ports.get(8));
+    return script(
+        "n2",
+        "node",
+        "join",
+        "--token-file",
+        file.toString(),
+        "--address",
+        "127.0.0.1:" + ports.get(8));
+  }
+
+  private String awaitJoin(Process process, int exitStatus) throws InterruptedException {
     assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     assertThat(process.exitValue()).as(log("n2")).isEqualTo(exitStatus);
     return log("n2");
@@ -166,13 +172,17 @@ class NodeJoinTest {
     settings("n2", 3, "");
     first.destroy();
     assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    first = startNode("n1");
 
     assertThat(failure("n2", 2, "node", "join", token))
         .contains("must not be an argument")
         .doesNotContain(token);
 
-    assertThat(join(token, 0)).contains("this machine is node n2 of cluster mailraft, with n1");
+    // "systemctl restart" returns before the first node listens again.
+    Process early = startJoin(token);
+    Await.until(TIMEOUT, "the join has tried n1", () -> log("n2").contains("Connection refused"));
+    first = startNode("n1");
+    assertThat(awaitJoin(early, 0))
+        .contains("waiting up to 120 s", "this machine is node n2 of cluster mailraft, with n1");
     assertThat(join(token, 74)).contains("this machine is already node n2 of cluster mailraft");
     Process second = startNode("n2");
     assertThat(command("n2", notes, "config", "get", "--effective").lines())

@@ -5,6 +5,7 @@ import io.mailraft.api.member.JoinResponse;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.member.Member;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -43,6 +44,15 @@ public final class JoinClient {
     }
   }
 
+  /** Thrown if a member does not run, or still starts. A later request can succeed. */
+  public static final class UnavailableException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    UnavailableException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
   private JoinClient(TrustManager trust, Optional<PeerCertificates> own) {
     this.trust = trust;
     this.own = own;
@@ -67,7 +77,8 @@ public final class JoinClient {
    * Asks a member for admission.
    *
    * @throws RefusedException if the member answered and refused; another one would refuse, too
-   * @throws IOException if there is no answer from a trusted member
+   * @throws UnavailableException if the member accepts no connection, or still starts
+   * @throws IOException if there is no answer from a trusted member for another reason
    */
   public JoinResponse join(HostPort member, JoinRequest request) throws IOException {
     ManagedChannel channel =
@@ -103,8 +114,17 @@ public final class JoinClient {
               member
                   + " runs a build of Mailraft with other formats; install the build of the cluster on this machine",
               e);
-      default -> new IOException(member + ": " + failure(e), e);
+      default ->
+          isUnavailable(status)
+              ? new UnavailableException(member + ": " + failure(e), e)
+              : new IOException(member + ": " + failure(e), e);
     };
+  }
+
+  /** gRPC uses the same code for errors of TLS, which do not end by themselves. */
+  private static boolean isUnavailable(Status status) {
+    return status.getCode() == Status.Code.UNAVAILABLE
+        && (status.getCause() == null || status.getCause() instanceof ConnectException);
   }
 
   private String failure(StatusRuntimeException e) {

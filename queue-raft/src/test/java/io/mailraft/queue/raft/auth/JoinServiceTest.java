@@ -103,8 +103,7 @@ class JoinServiceTest {
 
   private void assertFailure(JoinClient client, HostPort to, String message) {
     assertThatThrownBy(() -> client.join(to, REQUEST))
-        .isInstanceOf(IOException.class)
-        .isNotInstanceOf(JoinClient.RefusedException.class)
+        .isExactlyInstanceOf(IOException.class)
         .hasMessageStartingWith(to + ": ")
         .hasMessageContaining(message);
   }
@@ -133,11 +132,32 @@ class JoinServiceTest {
     assertFailure(client(InstantSource.fixed(future)), member, "the clock of this machine shows");
   }
 
+  private void assertUnavailable(HostPort to, String message) {
+    assertThatThrownBy(() -> client(now).join(to, REQUEST))
+        .isInstanceOf(JoinClient.UnavailableException.class)
+        .hasMessageStartingWith(to + ": ")
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void a_member_that_still_starts_is_unavailable(@TempDir Path directory) throws Exception {
+    try (TestCluster starting =
+        new TestCluster(
+            directory,
+            "join",
+            TestCluster.freePeers(1),
+            1L << 40,
+            _ -> cluster.settings("n1").tls())) {
+      starting.start("n1");
+      assertUnavailable(starting.settings("n1").address(), "the node is starting");
+    }
+  }
+
   @Test
   void unusable_addresses_are_named(@TempDir Path directory) throws Exception {
     try (TestCluster withoutTls = TestCluster.of(directory, 1)) {
       HostPort address = withoutTls.settings("n1").address();
-      assertFailure(client(now), address, "Connection refused");
+      assertUnavailable(address, "Connection refused");
       withoutTls.start("n1");
       assertFailure(client(now), address, "does not use its certificate yet; restart it");
     }
