@@ -445,8 +445,9 @@ zones:
         settings = home / 'mailraft.yaml'
         # The cluster provides its other settings.
         settings.write_text(re.sub('(?m)^cluster:.*$', f'cluster: {{ {self.tls} }}', settings.read_text()))
-        token = self.tool(0, 'node', 'token').strip()
-        self.run('node', 'join', token, '--address', f'127.0.0.1:{self.raft[n]}', '-c', settings)
+        token = home / 'join.token'
+        token.write_text(self.tool(0, 'node', 'token'))
+        self.run('node', 'join', '--token-file', token, '--address', f'127.0.0.1:{self.raft[n]}', '-c', settings)
         self.start(n)
         self.wait_ready(n, 600)
 
