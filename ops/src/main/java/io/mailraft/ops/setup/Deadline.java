@@ -15,7 +15,7 @@ final class Deadline {
     if (System.nanoTime() - endNanoTime >= 0) {
       return false;
     }
-    Thread.sleep(interval); // No event tells of a new DNS record or a started process.
+    Thread.sleep(interval); // DNS records and starting processes can only be polled.
     return true;
   }
 }

@@ -182,7 +182,7 @@ public final class ClusterJoin {
             new KeyPair(own.certificate().getPublicKey(), own.privateKey())));
   }
 
-  /** Waits for members that start, because the first node is restarted just before a join. */
+  /** Asks each member for admission, and repeats this while one of them is unavailable. */
   private JoinResponse call(JoinClient client, JoinToken token, JoinRequest request, KeyPair key)
       throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + START_WAIT.toNanos();
@@ -208,7 +208,7 @@ public final class ClusterJoin {
         progress.accept(
             "waiting up to %d s for a member (%s)".formatted(START_WAIT.toSeconds(), reasons));
       }
-      Thread.sleep(RETRY_INTERVAL); // No event tells of a start on another machine.
+      Thread.sleep(RETRY_INTERVAL); // A member sends no notification when it has started.
     }
   }
 

@@ -44,7 +44,7 @@ public final class JoinClient {
     }
   }
 
-  /** Thrown if a member does not run, or still starts. A later request can succeed. */
+  /** Thrown if a member does not run, or is starting. A later request can succeed. */
   public static final class UnavailableException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -77,7 +77,7 @@ public final class JoinClient {
    * Asks a member for admission.
    *
    * @throws RefusedException if the member answered and refused; another one would refuse, too
-   * @throws UnavailableException if the member accepts no connection, or still starts
+   * @throws UnavailableException if the member accepts no connection, or is starting
    * @throws IOException if there is no answer from a trusted member for another reason
    */
   public JoinResponse join(HostPort member, JoinRequest request) throws IOException {
