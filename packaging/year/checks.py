@@ -86,7 +86,8 @@ def explain_standstill(problems, status):
     """Returns whether these problems explain a standstill. One missing node does not, because the other two are a majority."""
     if status.exit_status == EXIT_UNREACHABLE:
         # Without its own node, the command knows nothing about the others. The next call asks another machine.
-        return bool(problems)
+        # A node that runs and does not answer has the same exit status, and explains nothing.
+        return any('cannot reach a node' in each['text'] for each in problems)
     return not all(map(is_of_missing_node, problems)) or len({each['node'] for each in problems}) >= 2
 
 

@@ -42,6 +42,11 @@ class ChecksTest(unittest.TestCase):
         self.assertFalse(status(170, [down], standstill=70, exit_status=checks.EXIT_UNREACHABLE, fault=fault))
         self.assertIn('mail stands still', status(170, [down], standstill=70, exit_status=checks.EXIT_UNREACHABLE)[0])
 
+    def test_a_timeout_of_status_does_not_explain_a_standstill(self):
+        silent = {'severity': 'critical', 'kind': 'node-down', 'text': 'no answer from 127.0.0.1:12081 within 30 s', 'node': 'n1'}
+        fault = dataclasses.replace(FAULT, names_cause=checks.is_of_missing_node)
+        self.assertIn('mail stands still', status(170, [silent], standstill=70, exit_status=checks.EXIT_UNREACHABLE, fault=fault)[0])
+
     def test_a_problem_needs_a_reason(self):
         self.assertFalse(status(250, [NO_DNS]))
         self.assertFalse(status(50, [DEAD], kinds=['dead']))
