@@ -81,6 +81,9 @@ public final class JoinClient {
    * @throws IOException if there is no answer from a trusted member for another reason
    */
   public JoinResponse join(HostPort member, JoinRequest request) throws IOException {
+    if (trust instanceof PinnedAuthority authority) {
+      authority.clearFault();
+    }
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(member.host(), member.port()).sslContext(tls()).build();
     Metadata headers = new Metadata();

@@ -51,6 +51,11 @@ final class PinnedAuthority extends ServerTrustManager {
     return Hashing.sha256().hashBytes(key.getEncoded()).asBytes();
   }
 
+  /** Forgets the last rejection, before a connection to another member. */
+  void clearFault() {
+    fault = null;
+  }
+
   Optional<String> fault() {
     return Optional.ofNullable(fault);
   }

@@ -132,6 +132,16 @@ class JoinServiceTest {
     assertFailure(client(InstantSource.fixed(future)), member, "the clock of this machine shows");
   }
 
+  @Test
+  void the_error_of_one_member_is_not_shown_for_the_next(@TempDir Path directory) throws Exception {
+    JoinClient client = client(now);
+    assertFailure(client, new HostPort("localhost", member.port()), "valid for 127.0.0.1, not for");
+    try (TestCluster stopped = TestCluster.of(directory, 1)) {
+      assertThatThrownBy(() -> client.join(stopped.settings("n1").address(), REQUEST))
+          .hasMessageContaining("Connection refused");
+    }
+  }
+
   private void assertUnavailable(HostPort to, String message) {
     assertThatThrownBy(() -> client(now).join(to, REQUEST))
         .isInstanceOf(JoinClient.UnavailableException.class)
