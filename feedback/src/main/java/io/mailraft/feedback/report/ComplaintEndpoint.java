@@ -34,14 +34,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * POST /v1/messages/{id}/complaint: records a complaint that the operator's application has
- * received, for example at its own URL for unsubscriptions.
+ * POST /v1/messages/{id}/complaint: records a spam complaint that an application has received. It
+ * counts for the complaint rate of the account, unlike an unsubscription.
  */
 public final class ComplaintEndpoint implements BlockingCalls.Call {
   private static final int BODY_BYTES_MAX = 4 << 10;
   private static final int RECIPIENT_CHARS_MAX = 320;
   private static final int REASON_CHARS_MAX = 200;
-  private static final String REASON = "unsubscribed";
+  private static final String REASON = "complaint";
 
   private final HttpSubmissionContext context;
   private final Spool spools;

@@ -414,7 +414,7 @@ class IncomingReportsTest {
   }
 
   @Test
-  void an_application_can_pass_on_a_one_click_unsubscription() throws Exception {
+  void an_application_can_pass_on_a_complaint() throws Exception {
     String id = deliver("first@unsubscribe.example", "second@unsubscribe.example");
     String path = "/v1/messages/" + id + "/complaint";
     assertThat(post(path, "{\"recipient\":\"Second@unsubscribe.example\"}"))
@@ -422,7 +422,7 @@ class IncomingReportsTest {
             "{\"id\":\"%s\",\"seq\":2,\"recipient\":\"second@unsubscribe.example\"}\n"
                 .formatted(id));
     assertThat(get("/v1/messages/" + id + "/events"))
-        .contains("\"type\":\"complained\"", "\"reason\":\"unsubscribed\"");
+        .contains("\"type\":\"complained\"", "\"reason\":\"complaint\"");
     assertThat(get("/v1/suppressions?address=second@unsubscribe.example")).contains("complaint");
     assertThat(post(path, "{\"recipient\":\"third@unsubscribe.example\"}"))
         .contains("the message has no recipient");
