@@ -3,13 +3,13 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.admin.AddShardsRequest;
-import io.mailraft.api.admin.AddShardsResponse;
 import io.mailraft.api.admin.CreateJoinTokenRequest;
 import io.mailraft.api.admin.CreateJoinTokenResponse;
 import io.mailraft.api.admin.DrainNodeRequest;
 import io.mailraft.api.admin.DrainNodeResponse;
 import io.mailraft.api.admin.GetKeyRotationRequest;
+import io.mailraft.api.admin.IncreaseShardsRequest;
+import io.mailraft.api.admin.IncreaseShardsResponse;
 import io.mailraft.api.admin.KeyRotation;
 import io.mailraft.api.admin.ListMembersRequest;
 import io.mailraft.api.admin.ListMembersResponse;
@@ -147,18 +147,20 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
   }
 
   @Override
-  public void addShards(AddShardsRequest request, StreamObserver<AddShardsResponse> observer) {
-    respond(observer, () -> addShards(request));
+  public void increaseShards(
+      IncreaseShardsRequest request, StreamObserver<IncreaseShardsResponse> observer) {
+    respond(observer, () -> increaseShards(request));
   }
 
-  private AddShardsResponse addShards(AddShardsRequest request) throws QueueException {
+  private IncreaseShardsResponse increaseShards(IncreaseShardsRequest request)
+      throws QueueException {
     RequestTexts.checkAuthor(request.getAuthor());
     boolean changed = members.addShards(request.getShards());
     if (changed) {
       LOG.info(
           "shards are added shards={} author=\"{}\"", request.getShards(), request.getAuthor());
     }
-    return AddShardsResponse.newBuilder().setChanged(changed).build();
+    return IncreaseShardsResponse.newBuilder().setChanged(changed).build();
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.api.admin.AddShardsRequest;
+import io.mailraft.api.admin.IncreaseShardsRequest;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.testkit.cluster.Await;
@@ -103,9 +103,9 @@ final class Maintenance implements FaultInjector {
   }
 
   private boolean addShards() {
-    AddShardsRequest request =
-        AddShardsRequest.newBuilder().setShards(shards).setAuthor(Application.AUTHOR).build();
-    return client.call(NodesGrpc.getAddShardsMethod(), request).isPresent();
+    IncreaseShardsRequest request =
+        IncreaseShardsRequest.newBuilder().setShards(shards).setAuthor(Application.AUTHOR).build();
+    return client.call(NodesGrpc.getIncreaseShardsMethod(), request).isPresent();
   }
 
   private void drainAndFillQueue() throws InterruptedException, TimeoutException {

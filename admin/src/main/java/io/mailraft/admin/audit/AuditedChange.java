@@ -13,7 +13,6 @@ import com.google.protobuf.Message;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.api.admin.AddKeyResponse;
-import io.mailraft.api.admin.AddShardsRequest;
 import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
@@ -25,6 +24,7 @@ import io.mailraft.api.admin.DismissAlertsRequest;
 import io.mailraft.api.admin.EndActionsRequest;
 import io.mailraft.api.admin.EndSessionsRequest;
 import io.mailraft.api.admin.HoldWarmUpRequest;
+import io.mailraft.api.admin.IncreaseShardsRequest;
 import io.mailraft.api.admin.QueueOperation;
 import io.mailraft.api.admin.RecoverShardRequest;
 import io.mailraft.api.admin.ReleaseWarmUpRequest;
@@ -122,8 +122,8 @@ record AuditedChange(String action, String target, String settings, String reaso
           Optional.of(change("set warm-up", fields(set.toBuilder().clearReason().build()), set));
       case RotateKeysRequest rotation ->
           Optional.of(change(words(call.method()), "cluster", rotation));
-      case AddShardsRequest added ->
-          Optional.of(change(words(call.method()), "up to " + added.getShards(), added));
+      case IncreaseShardsRequest increase ->
+          Optional.of(change(words(call.method()), "to " + increase.getShards(), increase));
       case RecoverShardRequest shard ->
           Optional.of(
               shard.getGiveUp()

@@ -275,7 +275,7 @@ class LeastPrivilegeTest {
                   session, "<a@cron.example>", "f@smtp.example", "From: a@cron.example"));
       assertThat(refused(own, "f@smtp.example")).isEmpty();
     }
-    assertThat(operator.get("/v1/admin/deliveries?recipient=d@smtp.example").body())
+    assertThat(operator.get("/v1/admin/deliveries/by-recipient?recipient=d@smtp.example").body())
         .contains("\"cron\"", "NUL in the content");
   }
 

@@ -216,7 +216,11 @@ class AdminApiTest {
         "InvalidArgument",
         "no parameter zone");
     assertProblem(
-        call("reader", "GET", "/v1/admin/deliveries?recipient=a@example.com&limit=many", ""),
+        call(
+            "reader",
+            "GET",
+            "/v1/admin/deliveries/by-recipient?recipient=a@example.com&limit=many",
+            ""),
         400,
         "InvalidArgument",
         "many");

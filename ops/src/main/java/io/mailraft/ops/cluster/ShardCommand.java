@@ -1,8 +1,8 @@
 package io.mailraft.ops.cluster;
 
-import io.mailraft.api.admin.AddShardsRequest;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.IncreaseShardsRequest;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.SetReplicasRequest;
 import io.mailraft.api.admin.StatusRequest;
@@ -76,9 +76,9 @@ public final class ShardCommand extends AdminCommand {
       @Mixin Wait wait)
       throws AdminException, InterruptedException {
     Duration waitMax = wait.parse(this);
-    AddShardsRequest request =
-        AddShardsRequest.newBuilder().setShards(number).setAuthor(CurrentUser.name()).build();
-    var _ = rpc(NodesGrpc.getAddShardsMethod(), request);
+    IncreaseShardsRequest request =
+        IncreaseShardsRequest.newBuilder().setShards(number).setAuthor(CurrentUser.name()).build();
+    var _ = rpc(NodesGrpc.getIncreaseShardsMethod(), request);
     return await(number, 0, waitMax);
   }
 

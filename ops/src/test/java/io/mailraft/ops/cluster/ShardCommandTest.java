@@ -7,10 +7,10 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.okhttp.OkHttpServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.mailraft.api.admin.AddShardsRequest;
-import io.mailraft.api.admin.AddShardsResponse;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.GroupStatus;
+import io.mailraft.api.admin.IncreaseShardsRequest;
+import io.mailraft.api.admin.IncreaseShardsResponse;
 import io.mailraft.api.admin.NodesGrpc;
 import io.mailraft.api.admin.PlanShardRecoveryRequest;
 import io.mailraft.api.admin.RecordSkipPlan;
@@ -55,9 +55,10 @@ class ShardCommandTest {
 
   private final class Nodes extends NodesGrpc.NodesImplBase {
     @Override
-    public void addShards(AddShardsRequest request, StreamObserver<AddShardsResponse> reply) {
+    public void increaseShards(
+        IncreaseShardsRequest request, StreamObserver<IncreaseShardsResponse> reply) {
       changes.add(request.toBuilder().clearAuthor().build());
-      answer(reply, AddShardsResponse.getDefaultInstance());
+      answer(reply, IncreaseShardsResponse.getDefaultInstance());
     }
 
     @Override
@@ -138,7 +139,7 @@ class ShardCommandTest {
     assertThat(run("set-replicas 3")).isZero();
     assertThat(changes)
         .containsExactly(
-            AddShardsRequest.newBuilder().setShards(2).build(),
+            IncreaseShardsRequest.newBuilder().setShards(2).build(),
             SetReplicasRequest.newBuilder().setReplicas(3).build());
   }
 
