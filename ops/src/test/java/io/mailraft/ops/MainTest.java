@@ -341,7 +341,7 @@ class MainTest {
   @Test
   void json_output_has_all_fields_and_no_other_text() {
     assertThat(run("status", "--server", address(), "--output", "json")).isZero();
-    assertThat(out.toString().strip()).startsWith("{").endsWith("}").contains("\"held\": \"0\"");
+    assertThat(out.toString().strip()).startsWith("{").endsWith("}").contains("\"held\": 0");
   }
 
   @Test

@@ -8,11 +8,11 @@ import com.linecorp.armeria.common.MediaType;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.mailraft.api.ProtoJson;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.ingress.json.JsonMessages;
 import io.mailraft.mail.InputException;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
@@ -140,7 +140,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
     HttpStatus status = HttpStatus.OK;
     String response;
     try {
-      response = Json.text(json -> JsonMessages.write(json, calls.get(shared.call())));
+      response = Json.text(json -> ProtoJson.write(json, calls.get(shared.call())));
     } catch (StatusRuntimeException e) {
       Status failure = e.getStatus();
       status = StatusProblem.status(failure.getCode());

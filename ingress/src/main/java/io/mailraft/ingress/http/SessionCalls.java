@@ -14,12 +14,12 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.api.ProtoJson;
 import io.mailraft.api.admin.BeginSessionRequest;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.WhoAmIResponse;
 import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.ingress.http.server.RequestEnd;
-import io.mailraft.ingress.json.JsonMessages;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
@@ -163,7 +163,7 @@ public final class SessionCalls {
                     token.text(),
                     ConsoleSessions.SESSION_TTL.toSeconds()))
             .build(),
-        HttpData.ofUtf8(Json.text(json -> JsonMessages.write(json, body.build()))));
+        HttpData.ofUtf8(Json.text(json -> ProtoJson.write(json, body.build()))));
   }
 
   private HttpResponse end(ServiceRequestContext context, HttpRequest request) {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -18,23 +17,18 @@ import com.linecorp.armeria.common.grpc.GrpcJsonMarshaller;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
+import io.mailraft.api.ProtoJson;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/**
- * Protobuf messages as JSON. Differs from the standard mapping in two points that make clients
- * simpler: 64-bit integers are numbers instead of strings, and fields with their default value are
- * present. All integers of the admin API are below 2^53, so JavaScript reads them exactly.
- */
+/** Reads the JSON requests of the admin API, and writes its responses with {@link ProtoJson}. */
 public final class JsonMessages implements GrpcJsonMarshaller {
   /** Parser without limits of its own, because {@code JsonBodyLimit} has checked the body. */
   private static final JsonFactory JSON = new JsonFactory();
@@ -52,7 +46,7 @@ public final class JsonMessages implements GrpcJsonMarshaller {
   public <T> void serializeMessage(Marshaller<T> marshaller, T message, OutputStream out)
       throws IOException {
     try (JsonGenerator json = Json.generator(out)) {
-      write(json, (Message) message);
+      ProtoJson.write(json, (Message) message);
     }
   }
 
@@ -140,68 +134,5 @@ public final class JsonMessages implements GrpcJsonMarshaller {
                 .map(EnumValueDescriptor::getName)
                 .collect(Collectors.joining(", ", "; valid values are ", "")))
         .orElse("");
-  }
-
-  /** Writes a message as an object. */
-  public static void write(JsonGenerator json, Message message) throws IOException {
-    json.writeStartObject();
-    for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      if (field.hasPresence() && !message.hasField(field)) {
-        continue;
-      }
-      json.writeFieldName(field.getJsonName());
-      Object value = message.getField(field);
-      if (field.isMapField()) {
-        writeMap(json, (List<?>) value);
-      } else if (field.isRepeated()) {
-        json.writeStartArray();
-        for (Object element : (List<?>) value) {
-          writeValue(json, field, element);
-        }
-        json.writeEndArray();
-      } else {
-        writeValue(json, field, value);
-      }
-    }
-    json.writeEndObject();
-  }
-
-  private static void writeMap(JsonGenerator json, List<?> entries) throws IOException {
-    json.writeStartObject();
-    for (Object entry : entries) {
-      Message pair = (Message) entry;
-      List<FieldDescriptor> fields = pair.getDescriptorForType().getFields();
-      json.writeFieldName(pair.getField(fields.getFirst()).toString());
-      writeValue(json, fields.getLast(), pair.getField(fields.getLast()));
-    }
-    json.writeEndObject();
-  }
-
-  private static void writeValue(JsonGenerator json, FieldDescriptor field, Object value)
-      throws IOException {
-    switch (value) {
-      case Message message -> write(json, message);
-      case String text -> json.writeString(text);
-      case Boolean bool -> json.writeBoolean(bool);
-      case Integer number when isUnsigned(field) ->
-          json.writeNumber(Integer.toUnsignedLong(number));
-      case Integer number -> json.writeNumber(number);
-      case Long number when isUnsigned(field) && number < 0 ->
-          json.writeNumber(new BigInteger(Long.toUnsignedString(number)));
-      case Long number -> json.writeNumber(number);
-      case Double number -> json.writeNumber(number);
-      case Float number -> json.writeNumber(number);
-      case ByteString bytes -> json.writeBinary(bytes.toByteArray());
-      case EnumValueDescriptor constant -> json.writeString(constant.getName());
-      default ->
-          throw new IllegalStateException("no JSON for " + field + " of " + value.getClass());
-    }
-  }
-
-  private static boolean isUnsigned(FieldDescriptor field) {
-    return switch (field.getType()) {
-      case UINT32, UINT64, FIXED32, FIXED64 -> true;
-      default -> false;
-    };
   }
 }

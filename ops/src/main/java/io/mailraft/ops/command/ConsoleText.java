@@ -1,8 +1,10 @@
 package io.mailraft.ops.command;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
 import com.google.protobuf.MessageOrBuilder;
-import com.google.protobuf.util.JsonFormat;
+import io.mailraft.api.ProtoJson;
+import io.mailraft.runtime.json.Json;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -54,13 +56,18 @@ public final class ConsoleText {
     return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
-  /** Returns a message as JSON, with all fields. */
+  /** Returns a message as the JSON of the admin API, with one field on each line. */
   public static String json(MessageOrBuilder message) {
-    try {
-      return JsonFormat.printer().alwaysPrintFieldsWithNoPresence().print(message);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("message without a JSON form", e);
-    }
+    Separators separators =
+        Separators.createDefaultInstance()
+            .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+            .withArrayValueSpacing(Separators.Spacing.AFTER)
+            .withObjectEmptySeparator("")
+            .withArrayEmptySeparator("");
+    DefaultPrettyPrinter layout =
+        new DefaultPrettyPrinter(separators)
+            .withArrayIndenter(DefaultPrettyPrinter.NopIndenter.instance);
+    return Json.text(json -> ProtoJson.write(json.setPrettyPrinter(layout), message));
   }
 
   /** Table with a heading. Columns of numbers are aligned to the right. */

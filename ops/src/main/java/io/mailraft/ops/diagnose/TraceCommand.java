@@ -1,13 +1,13 @@
 package io.mailraft.ops.diagnose;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.util.JsonFormat;
+import io.mailraft.api.ProtoJson;
 import io.mailraft.api.admin.TraceLine;
 import io.mailraft.api.admin.TraceRequest;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.runtime.json.Json;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -59,11 +59,7 @@ public final class TraceCommand extends AdminCommand implements Callable<Integer
 
   private void print(TraceLine line, PrintWriter out) {
     if (json()) {
-      try {
-        out.println(JsonFormat.printer().omittingInsignificantWhitespace().print(line));
-      } catch (InvalidProtocolBufferException e) {
-        throw new IllegalStateException("cannot print a line of the trace", e);
-      }
+      out.println(Json.text(json -> ProtoJson.write(json, line)));
       return;
     }
     if (line.getConversation() == 0) {

@@ -348,7 +348,7 @@ class ConfigCommandTest {
                   8  1970-01-01T00:00:00Z  n1            0  -
             """);
     assertThat(run("history", "--output", "json")).isZero();
-    assertThat(out.toString()).contains("\"yamlBytes\": \"1234\"");
+    assertThat(out.toString()).contains("\"yamlBytes\": 1234");
   }
 
   @Test

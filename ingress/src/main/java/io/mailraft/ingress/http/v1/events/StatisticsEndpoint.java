@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.MediaType;
+import io.mailraft.api.ProtoJson;
 import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.StatisticsRow;
@@ -13,7 +14,6 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
-import io.mailraft.ingress.json.JsonMessages;
 import io.mailraft.mail.InputException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -59,13 +59,13 @@ final class StatisticsEndpoint {
     json.writeStringField("name", row.getName());
     json.writeBooleanField("other", row.getOther());
     json.writeFieldName("sum");
-    JsonMessages.write(json, row.getSum());
+    ProtoJson.write(json, row.getSum());
     json.writeArrayFieldStart("steps");
     for (StatisticsStep step : row.getStepsList()) {
       json.writeStartObject();
       json.writeStringField("time", EventJson.time(step.getFromMillis()));
       json.writeFieldName("sum");
-      JsonMessages.write(json, step.getSum());
+      ProtoJson.write(json, step.getSum());
       json.writeEndObject();
     }
     json.writeEndArray();
