@@ -113,7 +113,9 @@ public class SnapshotsTest {
     int rows = 500;
     byte[] body = new byte[BODY_BYTES];
     RANDOM.nextBytes(body);
-    try (TestCluster cluster = TestCluster.of(directory, 3, SNAPSHOT_LOG_BYTES).startAll()) {
+    try (TestCluster cluster = TestCluster.of(directory, 3, SNAPSHOT_LOG_BYTES)) {
+      // The default of a node. With less, garbage collections abort transfers on a busy machine.
+      cluster.electionTimeout(Duration.ofSeconds(1)).startAll();
       cluster.propose(TestCluster.token(1));
       cluster.settle();
       String away = cluster.follower();
@@ -135,11 +137,7 @@ public class SnapshotsTest {
               });
       try {
         cluster.start(away);
-        TestCluster.await(
-            "node that has caught up",
-            () ->
-                cluster.group(away).applied().index() + 4
-                    > cluster.group(leader).applied().index());
+        awaitCatchUp(cluster, away, leader, 10L * rows);
       } finally {
         stop.set(true);
         proposer.join();
@@ -152,6 +150,20 @@ public class SnapshotsTest {
         cluster.propose(TestCluster.chunk(i, body));
       }
       TestCluster.await("a short log", () -> count(log) < 10);
+    }
+  }
+
+  /** Limits the wait in log entries, because a busy machine slows both the load and the node. */
+  private static void awaitCatchUp(
+      TestCluster cluster, String node, String leader, long entriesMax) {
+    long first = cluster.group(leader).applied().index();
+    while (true) {
+      long index = cluster.group(leader).applied().index();
+      if (cluster.group(node).applied().index() + 4 > index) {
+        return;
+      }
+      assertThat(index - first).as("entries while the node is behind").isLessThan(entriesMax);
+      TestCluster.await("next entry", () -> cluster.group(leader).applied().index() > index);
     }
   }
 
