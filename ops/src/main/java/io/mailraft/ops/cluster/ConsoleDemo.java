@@ -148,6 +148,7 @@ public final class ConsoleDemo implements AutoCloseable {
       }
       progress.begin("Checking the incident");
       checkIncident();
+      followDelisting();
     }
     lines.accept("Ready: a receiver has blocked an address, and an account has an alert");
   }
@@ -225,21 +226,28 @@ public final class ConsoleDemo implements AutoCloseable {
     awaitBlock(admin);
   }
 
-  /** Lets the receiver accept the address after the visitor has ended the block. */
-  private void followDelisting() {
-    if (!receivers.isRefusing()) {
-      return;
+  /**
+   * Lets the receiver accept the address after the visitor has ended the block. Any node can be the
+   * first to learn that, and can retry its mail at once.
+   */
+  private void followDelisting() throws InterruptedException, TimeoutException {
+    for (NodeProcess node : cluster.nodes()) {
+      try (AdminClient admin = node.adminClient()) {
+        awaitBlock(admin);
+      }
     }
-    try (AdminClient admin = cluster.nodes().get(random.nextInt(NODES)).adminClient()) {
-      if (admin
+    receivers.endRefusalsWhen(() -> cluster.nodes().stream().anyMatch(ConsoleDemo::hasNoBlock));
+  }
+
+  private static boolean hasNoBlock(NodeProcess node) {
+    try (AdminClient admin = node.adminClient()) {
+      return admin
           .call(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), SILENCE_MAX)
           .getActionsList()
           .stream()
-          .noneMatch(ConsoleDemo::isBlock)) {
-        receivers.endRefusals();
-      }
+          .noneMatch(ConsoleDemo::isBlock);
     } catch (AdminException _) {
-      // The visitor has stopped this node. The next call asks another one.
+      return false; // The visitor has stopped this node.
     }
   }
 
@@ -407,7 +415,6 @@ public final class ConsoleDemo implements AutoCloseable {
    * visitor intends.
    */
   public void sendMail() throws InterruptedException {
-    followDelisting();
     for (Customer customer : SampleFigures.CUSTOMERS) {
       int percent = random.nextInt(100);
       boolean isUnknown =

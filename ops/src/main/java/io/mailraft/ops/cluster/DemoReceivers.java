@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * The Internet of the demo, on loopback: a name server, and a proxy that leads connections to all
@@ -38,6 +39,7 @@ final class DemoReceivers implements AutoCloseable {
   private final ServerSocket proxy =
       new ServerSocket(0, BACKLOG, InetAddress.ofLiteral("127.0.0.1"));
   private volatile Optional<String> refusal = Optional.empty();
+  private volatile BooleanSupplier delisted = () -> false;
 
   /** Open connections from the blocked source. */
   private final Set<Long> fromBlockedSource = ConcurrentHashMap.newKeySet();
@@ -85,13 +87,12 @@ final class DemoReceivers implements AutoCloseable {
     refusal = Optional.of(reply);
   }
 
-  /** Makes that receiver accept mail again. */
-  void endRefusals() {
-    refusal = Optional.empty();
-  }
-
-  boolean isRefusing() {
-    return refusal.isPresent();
+  /**
+   * Makes that receiver accept mail again as soon as a condition holds. It is checked before each
+   * refusal, on the thread of the SMTP session.
+   */
+  void endRefusalsWhen(BooleanSupplier condition) {
+    delisted = condition;
   }
 
   private SinkAction answer(SessionPoint point) {
@@ -109,7 +110,10 @@ final class DemoReceivers implements AutoCloseable {
     if (reply.isPresent()
         && fromBlockedSource.contains(point.connection())
         && recipient.endsWith("@" + SampleFigures.BLOCKING_DOMAIN)) {
-      return SinkAction.reply(reply.get());
+      if (!delisted.getAsBoolean()) {
+        return SinkAction.reply(reply.get());
+      }
+      refusal = Optional.empty();
     }
     if (recipient.startsWith(UNKNOWN)) {
       return SinkAction.reply("550 5.1.1 <" + recipient + ">: No such user here");

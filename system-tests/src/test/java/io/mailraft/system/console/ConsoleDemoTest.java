@@ -56,6 +56,20 @@ class ConsoleDemoTest {
         .contains("source 192.0.2.21 paused", "account newsletter: alert");
   }
 
+  private static void awaitDeliveryFrom(String source, ConsoleDemo demo, NodeProcess node)
+      throws Exception {
+    Await.until(
+        ClusterRun.TIMEOUT,
+        source + " delivers to the receiver of the incident",
+        () -> {
+          demo.sendMail();
+          return CommandResult.of(
+                  node, "message", "list", "--source", source, "--state", "delivered")
+              .text()
+              .contains("@bigmail.example");
+        });
+  }
+
   @Test
   void a_postmaster_finds_the_causes_and_ends_the_incident() throws Exception {
     ConsoleDemo demo = new ConsoleDemo(false);
@@ -73,16 +87,7 @@ class ConsoleDemoTest {
             "days 21 to 30 of 30",
             "Sending the mail",
             "Checking the incident");
-    Await.until(
-        ClusterRun.TIMEOUT,
-        "the other source of the pool delivers to the receiver",
-        () -> {
-          demo.sendMail();
-          return CommandResult.of(
-                  node, "message", "list", "--source", "192.0.2.20", "--state", "delivered")
-              .text()
-              .contains("@bigmail.example");
-        });
+    awaitDeliveryFrom("192.0.2.20", demo, node);
     assertIncident(node);
 
     ConsoleBrowser console = ConsoleBrowser.open(node);
@@ -116,6 +121,7 @@ class ConsoleDemoTest {
         .anyMatch(line -> line.startsWith("192.0.2.21,"));
     console.button("End block").click();
     confirm(page, "delisted");
+    awaitDeliveryFrom("192.0.2.21", demo, node);
     assertThat(page.locator("h1")).not().containsText("paused");
 
     link(page, "Deliverability").click();
