@@ -46,6 +46,9 @@ public final class ProgressWatch {
   /** Time between two probes of a node. The groups take turns, because they share connections. */
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(15);
 
+  /** Time between two probes of all shards, while one of them may be failing. */
+  private static final Duration SHARD_PROBE_INTERVAL = Duration.ofSeconds(1);
+
   private static final Duration LIMIT_MIN = Duration.ofSeconds(5);
 
   /**
@@ -84,6 +87,7 @@ public final class ProgressWatch {
   private record Verdict(
       String group,
       Duration age,
+      boolean commits,
       Optional<String> unwritable,
       Optional<String> noCommits,
       Optional<String> behind,
@@ -107,6 +111,7 @@ public final class ProgressWatch {
   // Used only by the thread that calls review and probeNextGroup.
   private final List<WatchedGroup> groups = new ArrayList<>();
   private long reviewedNanos = System.nanoTime();
+  private long shardsProbedNanos = System.nanoTime();
   private int probedGroup;
 
   ProgressWatch(NodeReplicas replicas, Duration electionTimeout) {
@@ -169,10 +174,24 @@ public final class ProgressWatch {
       found.add(group.review(step));
     }
     verdicts = found;
+    probeShards(nanos);
     failsWithAnyLeader =
         groups.stream().anyMatch(group -> group.hasCommitFault() && group.failedLeaders.size() > 1);
     if (!hasCaughtUp() && groups.stream().allMatch(WatchedGroup::hasStarted)) {
       caughtUp.countDown();
+    }
+  }
+
+  /**
+   * Probes all shards if one has stopped to commit. Clients wait for that shard, so the others may
+   * get no record that would start their ages.
+   */
+  private void probeShards(long nanos) {
+    List<WatchedGroup> shards = groups.subList(1, groups.size());
+    if (nanos - shardsProbedNanos >= SHARD_PROBE_INTERVAL.toNanos()
+        && shards.stream().anyMatch(shard -> shard.needsProbe() && !shard.hasCommitFault())) {
+      shardsProbedNanos = nanos;
+      shards.forEach(WatchedGroup::probe);
     }
   }
 
@@ -236,7 +255,7 @@ public final class ProgressWatch {
     }
     boolean storesNoMail =
         last.getFirst().unwritable().isPresent()
-            || last.stream().skip(1).allMatch(each -> each.unwritable().isPresent());
+            || last.stream().skip(1).noneMatch(Verdict::commits);
     return describe(Verdict::unwritable).filter(_ -> storesNoMail);
   }
 
@@ -318,8 +337,10 @@ public final class ProgressWatch {
             noCommits.or(() -> behind).orElseThrow(),
             replicas.host().describe(group.name()));
       }
+      Optional<String> unwritable = noCommitsFor(notReadyAge);
+      boolean commits = unwritable.isEmpty() && !isStalled() && !isOut();
       return new Verdict(
-          group.name(), highestAge(), noCommitsFor(notReadyAge), noCommits, behind, lagging);
+          group.name(), highestAge(), commits, unwritable, noCommits, behind, lagging);
     }
 
     private Optional<String> noCommitsFor(Duration time) {
@@ -356,7 +377,7 @@ public final class ProgressWatch {
       } else if ((client.waiting() > 0 || commitAge.isPositive()) && group.leader().isPresent()) {
         commitAge = commitAge.plus(step);
         group.leader().filter(_ -> !group.leading()).ifPresent(failedLeaders::add);
-        if (commitAge.compareTo(limit.dividedBy(2)) >= 0) {
+        if (needsProbe()) {
           probe(); // The records can have timed out, and only a commit ends the age.
         }
       }
@@ -370,6 +391,10 @@ public final class ProgressWatch {
       if (isStalled() != wasStalled && number > 0) {
         replicas.availability().setStalled(number - 1, isStalled());
       }
+    }
+
+    private boolean needsProbe() {
+      return commitAge.compareTo(limit.dividedBy(2)) >= 0;
     }
 
     private boolean hasCommitFault() {

@@ -22,8 +22,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -34,12 +38,17 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ProgressWatchTest {
   private static final String SHARD = "shard-0";
   private static final int MESSAGE_BYTES = 20_000;
+  private static final int PROBE_BYTES_MIN = 3000;
 
   @TempDir Path directory;
 
   private QueueCluster start() throws Exception {
+    return start(1);
+  }
+
+  private QueueCluster start(int shards) throws Exception {
     QueueCluster cluster =
-        new QueueCluster(directory, 3, 1)
+        new QueueCluster(directory, 3, shards)
             .leaseTerm(Duration.ofSeconds(5))
             .submitTimeout(TestTimeout.MAX)
             .startAll();
@@ -48,14 +57,22 @@ class ProgressWatchTest {
   }
 
   private static RatisHooks dropEntries(int bytesMin, BiPredicate<String, String> onLink) {
+    return dropEntries(
+        bytesMin,
+        append ->
+            onLink.test(
+                append.getServerRequest().getRequestorId().toStringUtf8(),
+                append.getServerRequest().getReplyId().toStringUtf8()));
+  }
+
+  private static RatisHooks dropEntries(
+      int bytesMin, Predicate<AppendEntriesRequestProto> isAffected) {
     return new RatisHooks(
         RatisHooks.SEND,
         request -> {
           if (request instanceof AppendEntriesRequestProto append
               && append.getSerializedSize() >= bytesMin
-              && onLink.test(
-                  append.getServerRequest().getRequestorId().toStringUtf8(),
-                  append.getServerRequest().getReplyId().toStringUtf8())) {
+              && isAffected.test(append)) {
             throw new IllegalStateException("injected fault");
           }
         });
@@ -180,7 +197,7 @@ class ProgressWatchTest {
   @InTier(Tier.SICK_NODES)
   void i14_an_idle_cluster_that_could_not_store_mail_is_not_ready() throws Exception {
     try (QueueCluster cluster = start()) {
-      try (RatisHooks _ = dropEntries(3000, (_, _) -> true)) {
+      try (RatisHooks _ = dropEntries(PROBE_BYTES_MIN, (_, _) -> true)) {
         for (String node : cluster.running()) {
           Queue queue = cluster.queue(node);
           await(
@@ -193,5 +210,57 @@ class ProgressWatchTest {
 
       awaitHealthy(cluster);
     }
+  }
+
+  @Test
+  @InTier(Tier.SICK_NODES)
+  void i14_idle_shards_do_not_keep_a_node_ready_that_cannot_write_to_them() throws Exception {
+    try (QueueCluster cluster = start(4)) {
+      Queue queue = cluster.queue(cluster.notLeading(SHARD));
+      try (RatisHooks _ = dropEntries(PROBE_BYTES_MIN, (_, _) -> true)) {
+        startSubmission(queue);
+        await("fault", () -> queue.health().faults().has(FaultCause.NO_COMMITS));
+
+        assertThat(queue.notReadyReason()).isPresent();
+      }
+
+      awaitHealthy(cluster);
+    }
+  }
+
+  @Test
+  @InTier(Tier.SICK_NODES)
+  void i14_one_shard_that_commits_keeps_a_node_ready() throws Exception {
+    try (QueueCluster cluster = start(2)) {
+      Queue queue = cluster.queue(cluster.notLeading(SHARD));
+      try (RatisHooks _ = dropEntries(PROBE_BYTES_MIN, isForShardOfFirstMessage())) {
+        startSubmission(queue);
+        await(
+            "readiness with a fault",
+            () ->
+                queue.health().faults().has(FaultCause.NO_COMMITS)
+                    && queue.notReadyReason().isEmpty());
+
+        QueueCluster.submit(queue, QueueCluster.body(MESSAGE_BYTES), 1);
+        await("delivery", () -> cluster.delivered() >= 1);
+      }
+    }
+  }
+
+  /** The result does not matter: the message only has to wait for its shard. */
+  private static void startSubmission(Queue queue) {
+    Thread.startVirtualThread(
+        new FutureTask<>(() -> QueueCluster.submit(queue, QueueCluster.body(MESSAGE_BYTES), 1)));
+  }
+
+  private static Predicate<AppendEntriesRequestProto> isForShardOfFirstMessage() {
+    AtomicReference<RaftGroupIdProto> shard = new AtomicReference<>();
+    return append -> {
+      RaftGroupIdProto group = append.getServerRequest().getRaftGroupId();
+      if (append.getSerializedSize() >= MESSAGE_BYTES) {
+        shard.compareAndSet(null, group);
+      }
+      return group.equals(shard.get());
+    };
   }
 }
