@@ -43,6 +43,10 @@ public final class LogCheck {
               // Exception: a removed node can renew its lease until it stops.
               "cluster rejected this node(?!.* is not a member of the cluster)"));
 
+  /** Exception of a failed disk. In a power cut, the disk fails shortly before its node ends. */
+  private static final Pattern DISK_ERROR =
+      Pattern.compile("^[\\w.]+\\.StoreException: .*Input/output error");
+
   private LogCheck() {}
 
   /** Returns findings for the first log lines with internal errors. */
@@ -59,12 +63,14 @@ public final class LogCheck {
   static List<String> internalErrors(Path log) throws IOException {
     List<String> found = new ArrayList<>();
     try (BufferedReader reader = Files.newBufferedReader(log, StandardCharsets.ISO_8859_1)) {
-      for (String line = reader.readLine();
-          line != null && found.size() < FINDINGS_MAX;
-          line = reader.readLine()) {
-        if (INTERNAL_ERROR.matcher(line).find()) {
+      String line = reader.readLine();
+      while (line != null && found.size() < FINDINGS_MAX) {
+        String next = reader.readLine();
+        if (INTERNAL_ERROR.matcher(line).find()
+            && (next == null || !DISK_ERROR.matcher(next).find())) {
           found.add(line.substring(0, Math.min(LINE_CHARACTERS_MAX, line.length())));
         }
+        line = next;
       }
     }
     return found;

@@ -30,6 +30,23 @@ class LogCheckTest {
   }
 
   @Test
+  void a_failure_is_ignored_only_if_its_own_exception_is_an_error_of_the_disk() throws Exception {
+    String failure = "ERROR i.m.q.c.ClaimReceiver passing claims to delivery failed shard=";
+    String diskError = "io.x.StoreException: database db cannot be read: Input/output error";
+    Path log = directory.resolve("n1.err");
+    Files.write(
+        log,
+        List.of(
+            failure + 0,
+            diskError,
+            failure + 1,
+            "io.x.StoreException: invalid row",
+            failure + 2,
+            "ERROR i.m.node.StartCommand this node stops: " + diskError));
+    assertThat(LogCheck.internalErrors(log)).containsExactly(failure + 1, failure + 2);
+  }
+
+  @Test
   void bugs_in_the_tasks_of_a_shard_leader_are_found() throws Exception {
     Path log = directory.resolve("n1.err");
     Files.write(
