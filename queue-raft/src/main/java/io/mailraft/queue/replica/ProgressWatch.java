@@ -46,9 +46,6 @@ public final class ProgressWatch {
   /** Time between two probes of a node. The groups take turns, because they share connections. */
   static final Duration PROBE_INTERVAL = Duration.ofSeconds(15);
 
-  /** Time between two probes of all shards, while one of them may be failing. */
-  private static final Duration SHARD_PROBE_INTERVAL = Duration.ofSeconds(1);
-
   private static final Duration LIMIT_MIN = Duration.ofSeconds(5);
 
   /**
@@ -95,6 +92,7 @@ public final class ProgressWatch {
 
   private final NodeReplicas replicas;
   private final Duration limit;
+  private final Duration probeAge;
   private final Duration faultAge;
   private final Duration commitFaultAge;
   private final Duration notReadyAge;
@@ -111,12 +109,12 @@ public final class ProgressWatch {
   // Used only by the thread that calls review and probeNextGroup.
   private final List<WatchedGroup> groups = new ArrayList<>();
   private long reviewedNanos = System.nanoTime();
-  private long shardsProbedNanos = System.nanoTime();
   private int probedGroup;
 
   ProgressWatch(NodeReplicas replicas, Duration electionTimeout) {
     this.replicas = replicas;
     this.limit = Comparators.max(LIMIT_MIN, electionTimeout.multipliedBy(3));
+    this.probeAge = limit.dividedBy(2);
     this.faultAge = limit.multipliedBy(2);
     this.commitFaultAge = limit.multipliedBy(3);
     this.notReadyAge = commitFaultAge.minus(READINESS_MARGIN);
@@ -174,7 +172,7 @@ public final class ProgressWatch {
       found.add(group.review(step));
     }
     verdicts = found;
-    probeShards(nanos);
+    probeShards();
     failsWithAnyLeader =
         groups.stream().anyMatch(group -> group.hasCommitFault() && group.failedLeaders.size() > 1);
     if (!hasCaughtUp() && groups.stream().allMatch(WatchedGroup::hasStarted)) {
@@ -184,13 +182,13 @@ public final class ProgressWatch {
 
   /**
    * Probes all shards if one has stopped to commit. Clients wait for that shard, so the others may
-   * get no record that would start their ages.
+   * get no record that would start their ages. A recent commit of any shard makes this needless, so
+   * the probes do not keep a slow link busy.
    */
-  private void probeShards(long nanos) {
+  private void probeShards() {
     List<WatchedGroup> shards = groups.subList(1, groups.size());
-    if (nanos - shardsProbedNanos >= SHARD_PROBE_INTERVAL.toNanos()
-        && shards.stream().anyMatch(shard -> shard.needsProbe() && !shard.hasCommitFault())) {
-      shardsProbedNanos = nanos;
+    if (shards.stream().anyMatch(WatchedGroup::needsProbe)
+        && shards.stream().allMatch(shard -> shard.sinceCommit.compareTo(probeAge) >= 0)) {
       shards.forEach(WatchedGroup::probe);
     }
   }
@@ -282,6 +280,9 @@ public final class ProgressWatch {
     private CompletableFuture<?> probe = CompletableFuture.completedFuture(true);
     private Duration commitAge = Duration.ZERO;
 
+    /** Time since the last commit of a record of this node, also if no record waits. */
+    private Duration sinceCommit = Duration.ZERO;
+
     /** Other nodes that have led the group since the last commit. */
     private final Set<String> failedLeaders = new HashSet<>();
 
@@ -371,6 +372,7 @@ public final class ProgressWatch {
     private void reviewCommits(Duration step) {
       boolean wasStalled = isStalled();
       boolean hasCommitted = client.takeCommitWithin(commitFaultAge);
+      sinceCommit = hasCommitted ? Duration.ZERO : sinceCommit.plus(step);
       if ((hasCommitFault() ? hasRecovered() : hasCommitted) || isOut()) {
         failedLeaders.clear();
         commitAge = Duration.ZERO;
@@ -394,7 +396,7 @@ public final class ProgressWatch {
     }
 
     private boolean needsProbe() {
-      return commitAge.compareTo(limit.dividedBy(2)) >= 0;
+      return commitAge.compareTo(probeAge) >= 0;
     }
 
     private boolean hasCommitFault() {

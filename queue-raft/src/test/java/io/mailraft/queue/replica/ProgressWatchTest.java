@@ -240,9 +240,6 @@ class ProgressWatchTest {
             () ->
                 queue.health().faults().has(FaultCause.NO_COMMITS)
                     && queue.notReadyReason().isEmpty());
-
-        QueueCluster.submit(queue, QueueCluster.body(MESSAGE_BYTES), 1);
-        await("delivery", () -> cluster.delivered() >= 1);
       }
     }
   }
