@@ -36,7 +36,7 @@ class FailedRecordTest {
 
   private static String awaitPlan(NodeProcess node) throws Exception {
     Await.until(
-        TIMEOUT,
+        TIMEOUT.multipliedBy(2), // The wait can include the start of the nodes.
         "a record can be skipped",
         () -> CommandResult.of(node, "shard", "skip-record", "shard-0").status() == 2);
     return expect(2, node, "shard", "skip-record", "shard-0");
