@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.store.AppliedPosition;
@@ -29,6 +30,7 @@ public final class LedgerStateMachine implements ReplicatedState {
 
   private final Duration openingTime;
   private volatile Predicate<Record> rejected = _ -> false;
+  private volatile Duration entryDelay = Duration.ZERO;
   private volatile boolean withoutResults;
   private volatile long count;
   private final AtomicLong entries = new AtomicLong();
@@ -65,6 +67,7 @@ public final class LedgerStateMachine implements ReplicatedState {
 
   @Override
   public List<ApplyResult> apply(Entry entry, AppliedPosition at, Batch batch) {
+    Uninterruptibles.sleepUninterruptibly(entryDelay);
     List<ApplyResult> results = new ArrayList<>();
     long next = count;
     for (Record record : entry.getRecordsList()) {
@@ -97,6 +100,11 @@ public final class LedgerStateMachine implements ReplicatedState {
 
   @Override
   public void applied(AppliedPosition at) {}
+
+  /** Sets the additional time that each entry needs from now on. */
+  public void delayEntries(Duration delay) {
+    entryDelay = delay;
+  }
 
   /** Returns no results from now on, which the caller cannot accept. */
   void omitResults() {

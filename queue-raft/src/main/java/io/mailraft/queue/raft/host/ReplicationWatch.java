@@ -22,7 +22,12 @@ import org.slf4j.LoggerFactory;
  * gets the leadership.
  *
  * <p>Both limits double after each use, so that a slow link or a slow cluster still completes its
- * work. Not thread-safe. Takes no lock of Ratis, because a stalled thread can hold it.
+ * work.
+ *
+ * <p>A new leader accepts no record before it has applied all older entries. If that takes long, it
+ * also gives up the group. This limit is constant, because the node continues as a follower.
+ *
+ * <p>Not thread-safe. Takes no lock of Ratis, because a stalled thread can hold it.
  */
 final class ReplicationWatch {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicationWatch.class);
@@ -77,6 +82,7 @@ final class ReplicationWatch {
   private final StallHandler handler;
   private final Map<Follower, Stall> followers = new HashMap<>();
   private final Map<String, Stall> groups = new HashMap<>();
+  private final Map<String, Stall> replaysByGroup = new HashMap<>();
   private final Map<String, Backoff> reconnectsByNode = new HashMap<>();
   private final Map<String, Backoff> electionsByGroup = new HashMap<>();
   private long reviews;
@@ -144,26 +150,42 @@ final class ReplicationWatch {
     boolean waits = !progress.isEmpty() && (logEnd > applied || replica.hasOpenRecords());
     Backoff backoff =
         electionsByGroup.computeIfAbsent(replica.name(), _ -> new Backoff(GIVE_UP_REVIEWS));
-    if (backoff.tryUse(stall.update(waits, applied + copied))) {
+    int stalledReviews = stall.update(waits, applied + copied);
+    boolean replays = waits && !replica.leading() && logEnd <= replica.committedIndex();
+    Stall replay = replaysByGroup.computeIfAbsent(replica.name(), _ -> new Stall());
+    int replayReviews = replay.update(replays, replica.term());
+    if (backoff.tryUse(stalledReviews)) {
       LOG.warn(
           RaftHost.STALL,
           "group has stalled, giving up its leadership group={} state=\"{}\"",
           replica.name(),
           describe(replica, progress));
       handler.onGiveUp().run();
-      List<String> successors =
-          progress.stream()
-              .sorted(
-                  Comparator.comparingLong(FollowerProgress::index)
-                      .thenComparing(each -> handler.isGoodLeader().test(each.node()))
-                      .reversed())
-              .map(FollowerProgress::node)
-              .toList();
-      Thread.ofPlatform()
-          .daemon()
-          .name("leadership")
-          .start(() -> LeadershipTransfer.giveUp(replica, division, successors));
+      giveUp(replica, division, progress);
+    } else if (stalledReviews == 0 && replayReviews >= GIVE_UP_REVIEWS) {
+      LOG.info(
+          "replica still catches up, giving up its leadership group={} state=\"{}\"",
+          replica.name(),
+          describe(replica, progress));
+      giveUp(replica, division, progress);
     }
+  }
+
+  private void giveUp(
+      GroupReplica replica, RaftServer.Division division, List<FollowerProgress> progress) {
+    replaysByGroup.remove(replica.name());
+    List<String> successors =
+        progress.stream()
+            .sorted(
+                Comparator.comparingLong(FollowerProgress::index)
+                    .thenComparing(each -> handler.isGoodLeader().test(each.node()))
+                    .reversed())
+            .map(FollowerProgress::node)
+            .toList();
+    Thread.ofPlatform()
+        .daemon()
+        .name("leadership")
+        .start(() -> LeadershipTransfer.giveUp(replica, division, successors));
   }
 
   /** Returns the state of a replica, for the log. */

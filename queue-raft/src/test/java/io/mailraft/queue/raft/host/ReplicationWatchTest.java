@@ -1,5 +1,6 @@
 package io.mailraft.queue.raft.host;
 
+import static io.mailraft.queue.raft.TestCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.HostPort;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @InTier(Tier.CLUSTER)
 class ReplicationWatchTest {
   private static final int ENTRY_BYTES = 500_000;
+  private static final Duration ENTRY_DELAY = Duration.ofMillis(500);
 
   @Test
   void i14_a_stalled_leader_is_a_candidate_only_if_the_others_elect_nobody(@TempDir Path directory)
@@ -52,6 +54,68 @@ class ReplicationWatchTest {
       assertThat(Duration.ofNanos(candidacy.get() - request.get()))
           .isGreaterThan(timeout.multipliedBy(LeadershipTransfer.CANDIDACY_DELAY_TIMEOUTS - 2));
       cluster.verify();
+    }
+  }
+
+  @Test
+  void i14_a_group_does_not_wait_until_a_new_leader_has_applied_its_backlog(@TempDir Path directory)
+      throws Exception {
+    int backlog = 150;
+    try (TestCluster cluster =
+        TestCluster.of(directory, 3).electionTimeout(Duration.ofSeconds(1)).startAll()) {
+      String slow = cluster.follower();
+      cluster.stateMachine(slow).delayEntries(ENTRY_DELAY);
+      for (int token = 0; token < backlog; token++) {
+        cluster.propose(TestCluster.token(token));
+      }
+
+      // The wait must not grow if the same node is elected again.
+      for (int election = 0; election < 3; election++) {
+        elect(cluster, slow);
+        long before = cluster.stateMachine(slow).count();
+
+        cluster.propose(TestCluster.token(backlog + election));
+
+        long after = cluster.stateMachine(slow).count();
+        assertThat(after).isLessThan(backlog);
+        assertThat(ENTRY_DELAY.multipliedBy(after - before)).isLessThan(Duration.ofSeconds(15));
+      }
+      cluster.stateMachine(slow).delayEntries(Duration.ZERO);
+      cluster.settle();
+    }
+  }
+
+  private static void elect(TestCluster cluster, String leader) {
+    TestCluster.await(
+        "election of " + leader,
+        () -> {
+          for (String node : cluster.running()) {
+            var _ = cluster.host(node).transferLeadership(GROUP, leader, Duration.ofSeconds(1));
+          }
+          return cluster.group(leader).leader().equals(Optional.of(leader));
+        });
+  }
+
+  @Test
+  void i14_a_group_commits_again_if_all_replicas_have_a_backlog(@TempDir Path directory)
+      throws Exception {
+    int backlog = 40;
+    try (TestCluster cluster =
+        TestCluster.of(directory, 3).electionTimeout(Duration.ofSeconds(1)).startAll()) {
+      String first = cluster.leader();
+      cluster.running().stream()
+          .filter(node -> !node.equals(first))
+          .forEach(node -> cluster.stateMachine(node).delayEntries(ENTRY_DELAY));
+      for (int token = 0; token < backlog; token++) {
+        cluster.propose(TestCluster.token(token));
+      }
+      long term = cluster.group(first).term();
+      cluster.stop(first);
+
+      cluster.propose(TestCluster.token(backlog));
+
+      // Three elections are expected, and votes can be split.
+      assertThat(cluster.group(cluster.leader()).term() - term).isLessThan(8);
     }
   }
 
