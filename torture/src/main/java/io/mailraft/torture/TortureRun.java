@@ -80,8 +80,10 @@ final class TortureRun {
     this.falseAlarms = new FalseAlarmCheck(testBed.violations());
     this.leadership = new LeadershipMonitor(cluster, disruptions, falseAlarms::onStatus);
     Timeouts timeouts = options.timeouts();
+    // A joining node copies one shard after the other.
+    Duration changeTimeout = timeouts.recovery().multipliedBy(options.shards());
     MembershipChanges changes =
-        new MembershipChanges(cluster, ledger, testBed.builds(), timeouts.recovery(), this::log);
+        new MembershipChanges(cluster, ledger, testBed.builds(), changeTimeout, this::log);
     this.applicationRun =
         testBed
             .servers()
