@@ -223,6 +223,14 @@ class RemoteShardTest {
   @Test
   @Order(5)
   void i6_reading_continues_with_another_replica_after_a_failure() throws Exception {
+    // Reads never go back in the log. As the last of two replicas, a follower could not learn
+    // that the newest entry is committed.
+    await(
+        "n2 as the leader",
+        () -> {
+          local.handOverLeadership(Duration.ofSeconds(2));
+          return cluster.leader("shard-0").equals("n2");
+        });
     byte[] body = body(3 * Chunk.BYTES_MAX);
     long before = local.browser().zone(UNSERVED).total();
     MessageId id = submit(remote, UNSERVED, "content", body, 1);
