@@ -223,8 +223,8 @@ class RemoteShardTest {
   @Test
   @Order(5)
   void i6_reading_continues_with_another_replica_after_a_failure() throws Exception {
-    // Reads never go back in the log. As the last of two replicas, a follower could not learn
-    // that the newest entry is committed.
+    // n2 must lead. If n1 stopped as the leader, n2 could miss the last commit. It would then
+    // refuse the reads of n3, which has already seen that entry.
     await(
         "n2 as the leader",
         () -> {

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * work.
  *
  * <p>A new leader accepts no record before it has applied all older entries. If that takes long, it
- * also gives up the group. This limit is constant, because the node continues as a follower.
+ * also gives up the group. This limit does not double, because a follower catches up, too.
  *
  * <p>Not thread-safe. Takes no lock of Ratis, because a stalled thread can hold it.
  */
@@ -82,7 +82,7 @@ final class ReplicationWatch {
   private final StallHandler handler;
   private final Map<Follower, Stall> followers = new HashMap<>();
   private final Map<String, Stall> groups = new HashMap<>();
-  private final Map<String, Stall> replaysByGroup = new HashMap<>();
+  private final Map<String, Stall> catchUpsByGroup = new HashMap<>();
   private final Map<String, Backoff> reconnectsByNode = new HashMap<>();
   private final Map<String, Backoff> electionsByGroup = new HashMap<>();
   private long reviews;
@@ -151,9 +151,9 @@ final class ReplicationWatch {
     Backoff backoff =
         electionsByGroup.computeIfAbsent(replica.name(), _ -> new Backoff(GIVE_UP_REVIEWS));
     int stalledReviews = stall.update(waits, applied + copied);
-    boolean replays = waits && !replica.leading() && logEnd <= replica.committedIndex();
-    Stall replay = replaysByGroup.computeIfAbsent(replica.name(), _ -> new Stall());
-    int replayReviews = replay.update(replays, replica.term());
+    boolean catchesUp = waits && !replica.leading() && logEnd <= replica.committedIndex();
+    Stall catchUp = catchUpsByGroup.computeIfAbsent(replica.name(), _ -> new Stall());
+    int catchUpReviews = catchUp.update(catchesUp, replica.term());
     if (backoff.tryUse(stalledReviews)) {
       LOG.warn(
           RaftHost.STALL,
@@ -162,7 +162,7 @@ final class ReplicationWatch {
           describe(replica, progress));
       handler.onGiveUp().run();
       giveUp(replica, division, progress);
-    } else if (stalledReviews == 0 && replayReviews >= GIVE_UP_REVIEWS) {
+    } else if (stalledReviews == 0 && catchUpReviews >= GIVE_UP_REVIEWS) {
       LOG.info(
           "replica still catches up, giving up its leadership group={} state=\"{}\"",
           replica.name(),
@@ -173,7 +173,7 @@ final class ReplicationWatch {
 
   private void giveUp(
       GroupReplica replica, RaftServer.Division division, List<FollowerProgress> progress) {
-    replaysByGroup.remove(replica.name());
+    catchUpsByGroup.remove(replica.name());
     List<String> successors =
         progress.stream()
             .sorted(
