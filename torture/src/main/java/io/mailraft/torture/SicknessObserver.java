@@ -1,12 +1,12 @@
 package io.mailraft.torture;
 
-import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LocalCluster;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.application.Application;
+import io.mailraft.torture.check.CatchUpCheck;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.MailKind;
@@ -17,8 +17,10 @@ import io.mailraft.torture.plan.FaultKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
@@ -134,35 +136,47 @@ final class SicknessObserver {
     }
   }
 
-  /** Waits until no member reports a sick node. Returns a finding after the timeout. */
+  /**
+   * Waits until all replicas have caught up, and no member reports a sick node. Returns a finding
+   * after the timeout.
+   */
   List<CheckFailure> awaitHealthy(Duration timeout) throws InterruptedException {
-    List<String> reports = new ArrayList<>();
+    CatchUpCheck catchUp = new CatchUpCheck();
+    List<String> problems = new ArrayList<>();
     try {
       Await.until(
           timeout,
-          "no node is sick",
+          "no node is sick or behind",
           () -> {
-            reports.clear();
-            cluster.nodes().forEach(member -> reports.addAll(reports(member)));
-            return reports.isEmpty();
+            problems.clear();
+            problems.addAll(problems(catchUp));
+            return problems.isEmpty();
           });
       return List.of();
     } catch (TimeoutException e) {
-      return List.of(new CheckFailure(Check.HEALTHY, e.getMessage() + ": " + reports));
+      return List.of(new CheckFailure(Check.HEALTHY, e.getMessage() + ": " + problems));
     }
   }
 
-  private List<String> reports(NodeProcess member) {
-    Optional<StatusResponse> status = status(member);
-    if (status.isEmpty()) {
-      return List.of(member.id() + " does not answer");
+  private List<String> problems(CatchUpCheck catchUp) {
+    long requestedNanos = System.nanoTime();
+    List<String> problems = new ArrayList<>();
+    Map<String, StatusResponse> statuses = new TreeMap<>();
+    for (NodeProcess member : cluster.nodes()) {
+      status(member)
+          .ifPresentOrElse(
+              status -> statuses.put(member.id(), status),
+              () -> problems.add(member.id() + " does not answer"));
     }
-    List<String> reports = new ArrayList<>();
-    for (NodeStatus node : status.get().getNodesList()) {
-      if (node.getFaultsCount() > 0) {
-        reports.add(member.id() + " reports " + node.getName() + " with " + node.getFaultsList());
-      }
-    }
-    return List.copyOf(reports);
+    statuses.forEach((member, status) -> problems.addAll(reports(member, status)));
+    problems.addAll(catchUp.lagging(statuses, requestedNanos));
+    return problems;
+  }
+
+  private static List<String> reports(String member, StatusResponse status) {
+    return status.getNodesList().stream()
+        .filter(node -> node.getFaultsCount() > 0)
+        .map(node -> member + " reports " + node.getName() + " with " + node.getFaultsList())
+        .toList();
   }
 }

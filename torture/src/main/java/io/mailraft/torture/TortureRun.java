@@ -316,8 +316,8 @@ final class TortureRun {
   }
 
   /**
-   * Waits until no node is sick, so that the next sickness affects only a minority. From then on, a
-   * report of a sick node is a false alarm.
+   * Waits until no node is sick or behind, so that the next sickness affects only a minority. From
+   * then on, a report of a sick node is a false alarm.
    */
   private void awaitHealthy() throws InterruptedException {
     if (findings.isEmpty()) {

@@ -53,7 +53,7 @@ public enum Check {
   READINESS,
   /** I14: the status of the other nodes names a sick node and the cause. */
   NAMED,
-  /** No node without a fault is reported as sick, and the report ends after the fault. */
+  /** No node without a fault is reported as sick. After a fault, reports and lags end. */
   HEALTHY,
   /** All requests with the same idempotency key create one message. */
   IDEMPOTENT,
