@@ -21,8 +21,12 @@ public final class RocksMemory implements AutoCloseable {
   /** Default budget. Like the heap, it follows the machine. */
   public static final long DEFAULT_BYTES = Math.clamp(HeapShare.heapBytes() / 8, 32 << 20, 1 << 30);
 
-  /** Flush threads of the process. All databases of a process share the thread pools of RocksDB. */
-  private static final int FLUSH_THREADS = 1;
+  /**
+   * Flush threads of the process. All databases share them, and each uses one at a time. A flush
+   * waits for a sync of each table, and a database with full write buffers applies nothing. So it
+   * must not also wait for the flushes of other databases.
+   */
+  private static final int FLUSH_THREADS = 8;
 
   /** Compaction threads of the process. */
   private static final int COMPACTION_THREADS = 1;
