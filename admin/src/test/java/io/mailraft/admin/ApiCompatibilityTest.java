@@ -17,9 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that clients of the last release can use the admin API, and that it states all roles.
  * {@code packaging/test-data} stores the API of a release.
- *
- * <p>Until 0.1.0, the API can change: {@code packaging/test-data baseline} raises the baseline,
- * which counts as the last release.
  */
 class ApiCompatibilityTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -53,7 +50,7 @@ class ApiCompatibilityTest {
     return problems;
   }
 
-  /** {@code packaging/test-data} selects this test by its name, and stores the file. */
+  /** Writes the file that {@code packaging/test-data} stores. */
   @Test
   void the_api_of_this_version_can_be_kept_for_later_ones() throws Exception {
     Map<String, String> current = ApiListing.of(ApiListing.files());
@@ -68,8 +65,7 @@ class ApiCompatibilityTest {
     if (!problems.isEmpty()) {
       fail(
           "clients of the last release could not use the admin API."
-              + " Until 0.1.0, the API can change: run \"packaging/test-data baseline\"."
-              + " After a release, follow docs/internals/format-changes.md:\n"
+              + " Follow docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
   }

@@ -6,10 +6,7 @@ package io.mailraft.api;
  * (docs/internals/format-changes.md).
  */
 public final class Baseline {
-  /**
-   * Baseline of this build. Until 0.1.0, formats can change, and {@code packaging/test-data
-   * baseline} raises this number. Later changes use format levels.
-   */
+  /** Baseline of all releases. It is final: changes of formats use format levels. */
   public static final int NUMBER = 17;
 
   /** Baseline of data without a marker. */

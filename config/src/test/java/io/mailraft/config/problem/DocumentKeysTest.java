@@ -24,9 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Every key and value of the cluster document that is newer than the last release has its format
  * level. {@code packaging/test-data} stores the keys of a release.
- *
- * <p>Until 0.1.0, keys can change: {@code packaging/test-data baseline} raises the baseline, which
- * counts as the last release.
  */
 final class DocumentKeysTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -80,7 +77,7 @@ final class DocumentKeysTest {
     return problems;
   }
 
-  /** {@code packaging/test-data} selects this test by its name, and stores the file. */
+  /** Writes the file that {@code packaging/test-data} stores. */
   @Test
   void the_keys_of_this_version_can_be_kept_for_later_ones() throws Exception {
     Set<String> known = ClusterDocumentYaml.keys();
@@ -96,8 +93,7 @@ final class DocumentKeysTest {
     if (!problems.isEmpty()) {
       fail(
           "older nodes would not understand the cluster document."
-              + " Until 0.1.0, keys can change: run \"packaging/test-data baseline\"."
-              + " After a release, follow docs/internals/format-changes.md:\n"
+              + " Follow docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
   }

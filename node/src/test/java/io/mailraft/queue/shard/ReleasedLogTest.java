@@ -36,9 +36,6 @@ import org.junit.jupiter.api.Test;
  *
  * <p>The logs consist of random records of all kinds. Each run writes those of this version, with
  * their checksums, and {@code packaging/test-data} stores them.
- *
- * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
- * which counts as the last release.
  */
 class ReleasedLogTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -55,7 +52,7 @@ class ReleasedLogTest {
     checkReleased("log-shard.gz", () -> new ShardStateMachine(0));
   }
 
-  /** {@code packaging/test-data} selects this test by its name, and stores the files. */
+  /** Writes the files that {@code packaging/test-data} stores. */
   @Test
   void i8_the_logs_of_this_version_can_be_kept_for_later_ones() throws Exception {
     writeAndCheck("log-control.gz", ControlStateMachine::new, StateMachineFuzzTest::controlRecord);
@@ -84,8 +81,7 @@ class ReleasedLogTest {
                 .isEmpty())
         .as(
             "replicas of the last release and of this version would differ."
-                + " Until 0.1.0, formats can change: run \"packaging/test-data baseline\"."
-                + " After a release, follow docs/internals/format-changes.md")
+                + " Follow docs/internals/format-changes.md")
         .doesNotThrowAnyException();
   }
 

@@ -35,9 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that every field, record kind and enum value that is newer than the last release declares
  * its format level, and that released ones have not changed. {@code packaging/test-data} stores the
  * formats of a release.
- *
- * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
- * which counts as the last release.
  */
 class FormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
@@ -88,7 +85,7 @@ class FormatsTest {
     return line.substring(0, line.indexOf(' '));
   }
 
-  /** {@code packaging/test-data} selects this test by its name, and stores the file. */
+  /** Writes the file that {@code packaging/test-data} stores. */
   @Test
   void the_formats_of_this_version_can_be_kept_for_later_ones() throws Exception {
     Path file = store(Path.of("target"));
@@ -104,8 +101,7 @@ class FormatsTest {
     if (!problems.isEmpty()) {
       fail(
           "replicas of different versions would differ."
-              + " Until 0.1.0, formats can change: run \"packaging/test-data baseline\"."
-              + " After a release, follow docs/internals/format-changes.md:\n"
+              + " Follow docs/internals/format-changes.md:\n"
               + String.join("\n", problems));
     }
     assertThat(Formats.LEVEL).isGreaterThanOrEqualTo(Collections.max(current.values()));

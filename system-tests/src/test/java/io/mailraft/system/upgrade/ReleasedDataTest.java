@@ -44,14 +44,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine.Help.Ansi;
 
 /**
- * Starts a node of this version on the data directory of the baseline and of each release, and
- * delivers its mail.
+ * Starts a node of this version on the data directory of each release, and delivers its mail.
  *
  * <p>The archives {@code data-VERSION.zip} contain the data directory of a killed node and the list
  * of its open deliveries. {@code packaging/test-data} writes them.
- *
- * <p>Until 0.1.0, formats can change: {@code packaging/test-data baseline} raises the baseline,
- * which counts as the last release.
  */
 @InTier(Tier.CLUSTER)
 class ReleasedDataTest {
@@ -98,13 +94,12 @@ class ReleasedDataTest {
     assertThatCode(() -> replay(archive))
         .as(
             "this version must deliver the mail in %s."
-                + " Until 0.1.0, formats can change: after a change, run \"packaging/test-data baseline\"."
-                + " After a release, follow docs/internals/format-changes.md",
+                + " Follow docs/internals/format-changes.md",
             archive)
         .doesNotThrowAnyException();
   }
 
-  /** {@code packaging/test-data} selects this test by its name, and stores the archive. */
+  /** Writes the archive that {@code packaging/test-data} stores. */
   @Test
   void i2_the_data_of_this_version_can_be_kept_for_later_ones() throws Exception {
     Path archive = Path.of("target/released-data.zip");
