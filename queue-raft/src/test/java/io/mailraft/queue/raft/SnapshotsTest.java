@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @InTier(Tier.CLUSTER)
 public class SnapshotsTest {
   private static final int BODY_BYTES = 256 << 10;
-  private static final long SNAPSHOT_LOG_BYTES = 4L << 20;
+  static final long SNAPSHOT_LOG_BYTES = 4L << 20;
   private static final Random RANDOM = new Random(5);
 
   @TempDir Path directory;
@@ -49,28 +49,7 @@ public class SnapshotsTest {
   void a_node_that_missed_deleted_entries_gets_a_snapshot_while_proposals_continue()
       throws Exception {
     try (TestCluster cluster = TestCluster.of(directory, 3, SNAPSHOT_LOG_BYTES).startAll()) {
-      cluster.propose(TestCluster.token(1));
-      cluster.settle();
-      String away = cluster.follower();
-      cluster.stop(away);
-      List<Path> logs = new ArrayList<>();
-      for (String node : cluster.peers().keySet()) {
-        if (!node.equals(away)) {
-          logs.add(groupDirectory(cluster, node).resolve("current"));
-        }
-      }
-      // A leader keeps the log for the follower as long as it counts as reachable. Each of the
-      // others
-      // can be the leader later.
-      TestCluster.await(
-          "purged logs",
-          () -> {
-            fill(cluster, 16);
-            // The follower has fewer than ten entries. Each election begins a new segment.
-            return logs.stream()
-                .flatMap(SnapshotsTest::names)
-                .noneMatch(name -> name.matches("log_(inprogress_)?(10|\\d)(-.*)?"));
-          });
+      String away = leaveFollowerBehind(cluster);
 
       AtomicBoolean stop = new AtomicBoolean();
       AtomicInteger more = new AtomicInteger();
@@ -207,6 +186,30 @@ public class SnapshotsTest {
       assertThat(group.resolve("sm.tmp-then")).doesNotExist();
       assertThat(count(group.resolve("sm"))).isEqualTo(1);
     }
+  }
+
+  /** Stops a follower, and returns it when it can catch up only with a snapshot. */
+  static String leaveFollowerBehind(TestCluster cluster) throws IOException {
+    cluster.propose(TestCluster.token(1));
+    cluster.settle();
+    String away = cluster.follower();
+    cluster.stop(away);
+    // Each of the others can be the leader later.
+    List<Path> logs = new ArrayList<>();
+    for (String node : cluster.running()) {
+      logs.add(groupDirectory(cluster, node).resolve("current"));
+    }
+    // A leader keeps the log for the follower as long as it counts as reachable.
+    TestCluster.await(
+        "purged logs",
+        () -> {
+          fill(cluster, 16);
+          // The follower has fewer than ten entries. Each election begins a new segment.
+          return logs.stream()
+              .flatMap(SnapshotsTest::names)
+              .noneMatch(name -> name.matches("log_(inprogress_)?(10|\\d)(-.*)?"));
+        });
+    return away;
   }
 
   private static void restartAndCompare(TestCluster cluster, int expected) throws IOException {
