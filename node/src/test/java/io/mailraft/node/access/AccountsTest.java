@@ -308,7 +308,7 @@ class AccountsTest extends SendApiCase {
     assertThatThrownBy(() -> add(account("x").addDomains("a b"), Role.MANAGE))
         .hasMessageContaining("is not a domain");
     assertThatThrownBy(() -> addKey("fixed", Role.ADMIN))
-        .hasMessageContaining("a role that its account does not have");
+        .hasMessageContainingAll("a role that its account does not have", "mailraft account set");
     assertThatThrownBy(() -> addKey("nobody")).hasMessageContaining("no account nobody");
   }
 

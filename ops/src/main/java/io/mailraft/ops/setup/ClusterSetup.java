@@ -273,7 +273,7 @@ final class ClusterSetup {
           command.rpc(
               AccountsGrpc.getSetAccountMethod(),
               SetAccountRequest.newBuilder()
-                  .setAccount(AccountInfo.newBuilder().setName(account).addRoles(Role.SEND))
+                  .setAccount(AccountInfo.newBuilder().setName(account).addRoles(Role.MANAGE))
                   .setCreate(true)
                   .setReason(REASON)
                   .build());

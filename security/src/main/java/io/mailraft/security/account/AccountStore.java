@@ -502,7 +502,8 @@ public final class AccountStore {
           Set<AccessRight> rights = ClusterAccount.rights(next.getInfo().getRolesList());
           if (!rights.containsAll(ClusterAccount.rights(info.getRolesList()))) {
             throw invalid(
-                "the key would have a role that its account does not have; the default role of a key is send");
+                "the key would have a role that its account does not have (the default role of a key is send);"
+                    + " choose another role, or first give it to the account with \"mailraft account set\"");
           }
           next.getInfoBuilder().addKeys(info);
           return next.putKeyHashes(key.id(), key.hash()).build();

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** From the settings of a new node to a signed message, with the commands that the setup prints. */
 @InTier(Tier.INTEROP)
 class SetupTest {
+  private static final Pattern API_KEY = Pattern.compile("mr_\\w+");
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String SCRIPT = System.getProperty("mailraft.root") + "/mailraft";
   private static final String HOST = "mail.example.com";
@@ -169,6 +171,12 @@ class SetupTest {
               curl + "http://127.0.0.1:" + ports.get(2));
       assertThat(run(0, List.of("bash", "-c", calls))).isEqualTo("401 404 200 ");
       assertThat(run(0, mailraft("setup"))).contains("Bearer $KEY").doesNotContain("mr_", "Added");
+      String added = run(0, mailraft("account key add app --role manage"));
+      String manager = API_KEY.matcher(added).results().findFirst().orElseThrow().group();
+      String list = curl + https + "/v1/messages -u app:";
+      assertThat(run(0, List.of("bash", "-c", list + key + ";" + list + manager)))
+          .as("the first key can only send")
+          .isEqualTo("403 200 ");
       assertThat(pebble.requests(PebbleProcess.NEW_ORDER)).isOne();
       assertThat(directory.resolve("mailraft.yaml")).hasContent(settings);
     }
