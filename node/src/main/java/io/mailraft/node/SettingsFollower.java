@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
 final class SettingsFollower {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsFollower.class);
 
+  /** Most keys that a problem names. One new listener has dozens. */
+  private static final int KEYS_MAX = 5;
+
   private final FileWatcher watcher;
 
   /** A reload of the settings waits for the join, and the join can need a new certificate. */
@@ -57,8 +60,13 @@ final class SettingsFollower {
     certificates.check(findings);
     Set<String> keys = waiting;
     if (!keys.isEmpty()) {
+      String first = String.join(", ", keys.stream().limit(KEYS_MAX).toList());
+      int more = keys.size() - KEYS_MAX;
       // No alert, because the nodes of a cluster restart one after the other.
-      findings.add(needsRestart("Changed settings", String.join(", ", keys)));
+      findings.add(
+          needsRestart(
+              "Changed settings",
+              more > 0 ? first + " and " + more + " more, which the log names" : first));
     }
   }
 

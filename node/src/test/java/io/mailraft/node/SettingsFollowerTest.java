@@ -67,6 +67,23 @@ class SettingsFollowerTest {
   }
 
   @Test
+  void a_problem_names_only_the_first_of_many_waiting_settings() throws Exception {
+    Path settings = Files.writeString(directory.resolve("mailraft.yaml"), "{}\n");
+    ConfigSources sources = new ConfigSources(Optional.of(settings), Map.of());
+    try (PeriodicTasks tasks = new PeriodicTasks()) {
+      SettingsFollower follower =
+          new SettingsFollower(ConfigLoader.load(sources).settings(), tasks, (_, _) -> false);
+      follower.follow(sources, CompletableFuture.completedFuture(true));
+
+      Files.writeString(settings, "smtp+: [{ name: second, listen: \"127.0.0.1:2587\" }]\n");
+
+      Await.until(TIMEOUT, "the change is a problem", () -> !problems(follower).isEmpty());
+      assertThat(problems(follower).getFirst().cause())
+          .matches("not in force yet: (\\S+, ){4}\\S+ and \\d+ more, which the log names");
+    }
+  }
+
+  @Test
   void changed_authorities_are_a_notice_and_no_alert() throws Exception {
     Path file = directory.resolve("authorities.pem");
     Files.copy(
