@@ -4,10 +4,9 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.recovery.Rejoin;
 import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Optional;
@@ -21,18 +20,12 @@ final class FailureText {
 
   private FailureText() {}
 
-  /**
-   * Returns the message of a failure. Adds the reason to file exceptions of the JDK, whose message
-   * is often only the file name.
-   */
+  /** Returns the message of a failure. A node creates directories, so a file can be in the way. */
   static String of(Throwable failure) {
-    String message = oneLine(String.valueOf(failure.getMessage()));
-    return switch (failure) {
-      case AccessDeniedException e -> message + ": permission denied";
-      case FileAlreadyExistsException e -> message + ": exists and is not a directory";
-      case NoSuchFileException e -> message + ": no such file or directory";
-      default -> message;
-    };
+    return oneLine(
+        failure instanceof FileAlreadyExistsException
+            ? failure.getMessage() + ": exists and is not a directory"
+            : FileErrors.text(failure));
   }
 
   /**

@@ -11,6 +11,7 @@ import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.runtime.file.DurableFiles;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -95,7 +96,7 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
       err().println("mailraft: " + file + " exists; choose another name");
       return ExitStatus.FAILED;
     } catch (IOException e) {
-      err().println("mailraft: no backup written to " + file + ": " + e.getMessage());
+      err().println("mailraft: no backup written to " + file + ": " + FileErrors.text(e));
       return ExitStatus.FAILED;
     }
   }

@@ -5,6 +5,7 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.runtime.file.DurableFiles;
+import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -86,7 +87,7 @@ public final class ExtractCommand extends BaseCommand implements Callable<Intege
       BackupCommand.warnIfIncomplete(backup.header(), backup.end(), err());
       return 0;
     } catch (IOException e) {
-      err().println("mailraft: cannot extract: " + e.getMessage());
+      err().println("mailraft: cannot extract: " + FileErrors.text(e));
       return ExitStatus.FAILED;
     }
   }

@@ -11,6 +11,7 @@ import io.mailraft.api.client.CurrentUser;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.NoSuchFileException;
@@ -71,7 +72,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
     } catch (NoSuchFileException e) {
       throw invalid("there is no file " + file, e);
     } catch (IOException e) {
-      err().println("mailraft: cannot restore: " + e.getMessage());
+      err().println("mailraft: cannot restore: " + FileErrors.text(e));
       return ExitStatus.FAILED;
     }
     BackupCommand.warnIfIncomplete(header, end, err());

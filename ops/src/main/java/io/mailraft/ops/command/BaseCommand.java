@@ -1,6 +1,7 @@
 package io.mailraft.ops.command;
 
 import io.mailraft.config.value.Durations;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -97,7 +98,7 @@ public abstract class BaseCommand {
     try {
       return Files.readString(file);
     } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + e.getMessage(), e);
+      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -61,7 +62,7 @@ final class ConfigApplyCommand extends AdminCommand implements Callable<Integer>
     } catch (NoSuchFileException e) {
       throw invalidFile("no such file", e);
     } catch (IOException e) {
-      throw invalidFile("cannot be read: " + e.getMessage(), e);
+      throw invalidFile("cannot be read: " + FileErrors.text(e), e);
     }
     if (bytes.length > TEXT_BYTES_MAX) {
       throw invalidFile("is too large for a cluster document", new IOException("too large"));

@@ -7,6 +7,7 @@ import io.mailraft.ops.migration.ImportedSettings;
 import io.mailraft.ops.migration.ImportedSettings.Omission;
 import io.mailraft.ops.migration.PostfixImport;
 import io.mailraft.ops.migration.ZoneMtaImport;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -87,7 +88,7 @@ final class ConfigImportCommand extends BaseCommand {
       print(settings, options.output);
       return 0;
     } catch (IOException e) {
-      err().println("mailraft: " + ConsoleText.printable(text(e)));
+      err().println("mailraft: " + ConsoleText.printable(FileErrors.text(e)));
       return ExitStatus.FAILED;
     }
   }
@@ -183,11 +184,5 @@ final class ConfigImportCommand extends BaseCommand {
         : Stream.concat(Stream.of("", title), lines.stream().map(line -> "- " + line))
             .map(line -> ConsoleText.printable(prefix + line).strip() + "\n")
             .collect(Collectors.joining());
-  }
-
-  private static String text(IOException failure) {
-    return failure instanceof java.nio.file.FileSystemException file && file.getReason() == null
-        ? failure.getClass().getSimpleName().replace("Exception", "") + ": " + failure.getMessage()
-        : String.valueOf(failure.getMessage());
   }
 }

@@ -9,6 +9,7 @@ import io.mailraft.api.admin.TestRewritingResponse;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -129,7 +130,7 @@ final class ConfigTestRewritingCommand extends AdminCommand implements Callable<
     try {
       return ByteString.copyFrom(Files.readAllBytes(path));
     } catch (IOException e) {
-      throw invalid("cannot read " + path + ": " + e.getMessage(), e);
+      throw invalid("cannot read " + path + ": " + FileErrors.text(e), e);
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Files that survive a power failure, and files that only their owner can read. */
+/** Files that survive a power failure or that only their owner can read, and texts of errors. */
 @NullMarked
 package io.mailraft.runtime.file;
 
