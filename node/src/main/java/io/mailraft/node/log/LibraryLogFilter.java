@@ -29,7 +29,9 @@ final class LibraryLogFilter extends Filter<ILoggingEvent> {
           // Host names that do not exist, as those of missing pods in Kubernetes.
           RATIS + "thirdparty.io.grpc.internal.ManagedChannelImpl",
           RAFT_SERVER + "$Division",
-          RATIS + "server.impl.FollowerState");
+          RATIS + "server.impl.FollowerState",
+          // The node itself reports a failed transfer.
+          RATIS + "server.impl.TransferLeadership");
 
   /** The node itself reports this failure, with what to do. */
   private static final String FAILED_START = ": Failed groupAdd";

@@ -67,6 +67,9 @@ class LibraryLogFilterTest {
                 "Follower failed",
                 new IOException("refused")))
         .isEqualTo(FilterReply.DENY);
+    String transfer = "org.apache.ratis.server.impl.TransferLeadership";
+    assertThat(filtered(transfer, Level.WARN, "no election", new IOException("closed")))
+        .isEqualTo(FilterReply.DENY);
     assertThat(filtered(division, Level.ERROR, "apply failed", new StateMachineException("broken")))
         .isEqualTo(FilterReply.NEUTRAL);
     assertThat(filtered(division, Level.ERROR, "cannot write", new IOException("no space")))
