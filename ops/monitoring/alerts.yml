@@ -91,7 +91,7 @@ groups:
         annotations:
           summary: "the next hops of {{ $value }} zones accept no mail"
           description: A fixed host that has worked now refuses all mail, or cannot be reached. The mail waits and expires in the end.
-          remedy: "\"mailraft status\" shows the zone and the reply. Check the account at the provider, then run \"mailraft message retry\"."
+          remedy: "\"mailraft status\" shows the zone and the reply. Check that the host can be reached, and your account there; then run \"mailraft message retry\"."
           runbook: docs/operate/alerts/next-hop-refuses.md
 
       - alert: MailraftBacklogGrows

@@ -54,7 +54,7 @@ public final class ClusterNotices {
                 warning(
                     "the next hop of zone %s accepts no mail, so the mail waits: %s"
                         .formatted(zone, reply),
-                    "check the account at the provider; then run \"mailraft message retry --zone "
+                    "check that the host can be reached, and your account there; then run \"mailraft message retry --zone "
                         + zone
                         + " --reason TEXT\"")));
     for (String setting : queue.health().unequalSettings()) {

@@ -296,7 +296,7 @@ final class ZoneStatusReader {
   private static ClaimProgress opening(SiteSource siteSource, ConnectionAttempt.Progress progress) {
     return new ClaimProgress(
         progress.greeting() ? ClaimProgress.Step.GREETING : ClaimProgress.Step.CONNECTING,
-        progress.greeting() ? "greeting" : "TCP connection",
+        progress.greeting() ? "the host has not completed its greeting" : "TCP connection",
         siteSource.source().text(),
         progress.host(),
         AttemptTimer.instant(progress.sinceNanos()));
