@@ -44,6 +44,7 @@ import io.mailraft.ops.message.SuppressionCommand;
 import io.mailraft.ops.message.SuspendCommand;
 import io.mailraft.ops.message.WebhookCommand;
 import io.mailraft.ops.setup.SetupCommand;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -249,7 +250,7 @@ public final class Main {
           ? ExitStatus.USAGE
           : ExitStatus.FAILED;
     }
-    line.getErr().println("mailraft: " + ConsoleText.printable(String.valueOf(error.getMessage())));
+    line.getErr().println("mailraft: " + ConsoleText.printable(FileErrors.text(error)));
     return error instanceof UnreachableException ? ExitStatus.UNREACHABLE : ExitStatus.INTERNAL;
   }
 
