@@ -11,6 +11,8 @@ RECOVERY_SECONDS = 60
 # Bytes by which a data directory can differ without growth, because RocksDB and the Raft log reserve space in large steps.
 DISK_NOISE_BYTES = 4 << 20
 EXIT_UNREACHABLE = 3
+# Reasons of a node that is not ready because it starts, as in docs/operate/alerts/not-ready.md.
+STARTING = ('has not joined the cluster', 'has not compared its replicas')
 
 
 @dataclasses.dataclass
@@ -78,8 +80,8 @@ def describe(problem):
 
 
 def is_of_missing_node(problem):
-    """Returns whether a problem says that a node is down, or that commits still wait for its replicas."""
-    return problem['kind'] == 'node-down' or problem['kind'] == 'node-not-ready' and 'has not compared its replicas' in problem.get('cause', '')
+    """Returns whether a problem says that a node is down, or still starts."""
+    return problem['kind'] == 'node-down' or problem['kind'] == 'node-not-ready' and any(each in problem.get('cause', '') for each in STARTING)
 
 
 def explain_standstill(problems, status):

@@ -36,6 +36,15 @@ class ChecksTest(unittest.TestCase):
         self.assertTrue(status(170, [down], standstill=70, fault=fault))
         self.assertTrue(status(170, [starting], standstill=70, fault=fault))
 
+    def test_two_nodes_that_start_explain_a_standstill(self):
+        def not_ready(cause, *nodes):
+            problems = [{'severity': 'warning', 'kind': 'node-not-ready', 'text': 'not ready', 'node': each, 'cause': cause} for each in nodes]
+            fault = dataclasses.replace(FAULT, names_cause=checks.is_of_missing_node)
+            return status(170, [*problems, STANDSTILL], standstill=70, fault=fault)
+        self.assertFalse(not_ready('this node has not joined the cluster', 'n1', 'n3'))
+        self.assertTrue(not_ready('this node has not joined the cluster', 'n1'))
+        self.assertTrue(not_ready('draining', 'n1', 'n3'))
+
     def test_a_node_that_does_not_run_needs_a_fault_that_stops_nodes(self):
         down = {'severity': 'critical', 'kind': 'node-down', 'text': 'cannot reach a node', 'node': 'n1'}
         fault = dataclasses.replace(FAULT, names_cause=checks.is_of_missing_node)
