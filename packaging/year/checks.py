@@ -8,11 +8,13 @@ STANDSTILL_SECONDS = 60
 REPORTED_STANDSTILL_SECONDS = 40
 # Time after the end of a fault in which status can still name it.
 RECOVERY_SECONDS = 60
+# At the end of a standstill, its cause is gone, but the first attempts still run. Nodes that have just started are slow.
+RESUMPTION_SECONDS = 15
 # Bytes by which a data directory can differ without growth, because RocksDB and the Raft log reserve space in large steps.
 DISK_NOISE_BYTES = 4 << 20
 EXIT_UNREACHABLE = 3
-# Reasons of a node that is not ready because it starts, as in docs/operate/alerts/not-ready.md.
-STARTING = ('has not joined the cluster', 'has not compared its replicas')
+# Reasons of a node that is not ready while it starts and catches up, as in docs/operate/alerts/not-ready.md.
+STARTING = ('has not joined the cluster', 'has not compared its replicas', 'behind its leader')
 
 
 @dataclasses.dataclass
@@ -53,6 +55,12 @@ class Status:
     problems: list
     standstill_seconds: float
     refusing_kinds: set  # kinds of receivers that refuse mail by their nature, and have had mail lately
+    was_judged: bool = False  # whether an earlier call had to name the cause of the same standstill
+    resumed: float = math.inf  # monotonic seconds of the next arrival, if the test has waited for it
+
+    def is_at_end_of_standstill(self):
+        """Returns whether the cause can be gone. A call that has got no answer cannot show that."""
+        return self.was_judged and self.exit_status != EXIT_UNREACHABLE and self.resumed <= self.moment + RESUMPTION_SECONDS
 
 
 @dataclasses.dataclass
@@ -99,7 +107,8 @@ def of_status(status, faults):
     if status.standstill_seconds > STANDSTILL_SECONDS:
         # Mail can still stand when its fault is long over.
         causes = [each for each in faults if each.start <= status.moment and each.end + RECOVERY_SECONDS >= status.moment - status.standstill_seconds]
-        if not explain_standstill([problem for fault in causes for problem in status.problems if fault.names_cause(problem)], status):
+        named = [problem for fault in causes for problem in status.problems if fault.names_cause(problem)]
+        if not explain_standstill(named, status) and not status.is_at_end_of_standstill():
             yield f'mail stands still, and status does not name the cause ({", ".join(each.name for each in causes) or "no fault"})'
         present = causes + present
     for problem in status.problems:

@@ -12,8 +12,8 @@ FAULT = checks.Fault('no name server', lambda problem: problem == NO_DNS, lambda
 MESSAGE = checks.Message('a@example.net', 'shop.example', 'large', 'delivered', arrivals=[True], ends={'1': 'delivered'})
 
 
-def status(moment, problems, standstill=0, exit_status=0, kinds=(), fault=FAULT):
-    return list(checks.of_status(checks.Status(moment, 0, 'n1', exit_status, problems, standstill, set(kinds)), [fault]))
+def status(moment, problems, standstill=0, exit_status=0, kinds=(), fault=FAULT, **later):
+    return list(checks.of_status(checks.Status(moment, 0, 'n1', exit_status, problems, standstill, set(kinds), **later), [fault]))
 
 
 def message(**changes):
@@ -42,8 +42,17 @@ class ChecksTest(unittest.TestCase):
             fault = dataclasses.replace(FAULT, names_cause=checks.is_of_missing_node)
             return status(170, [*problems, STANDSTILL], standstill=70, fault=fault)
         self.assertFalse(not_ready('this node has not joined the cluster', 'n1', 'n3'))
+        self.assertFalse(not_ready('the replica of shard-0 is at least 4 s behind its leader', 'n1', 'n3'))
         self.assertTrue(not_ready('this node has not joined the cluster', 'n1'))
         self.assertTrue(not_ready('draining', 'n1', 'n3'))
+
+    def test_only_the_last_seconds_of_a_judged_standstill_need_no_cause(self):
+        self.assertFalse(status(210, [STANDSTILL], standstill=110, was_judged=True, resumed=220))
+        self.assertTrue(status(210, [STANDSTILL], standstill=110, was_judged=True, resumed=230))
+        self.assertTrue(status(210, [STANDSTILL], standstill=110, was_judged=True))
+        self.assertTrue(status(210, [STANDSTILL], standstill=110, resumed=220))
+        self.assertTrue(status(210, [], standstill=110, exit_status=checks.EXIT_UNREACHABLE, was_judged=True, resumed=220))
+        self.assertIn('false problem', status(210, [DEAD], standstill=110, was_judged=True, resumed=220)[0])
 
     def test_a_node_that_does_not_run_needs_a_fault_that_stops_nodes(self):
         down = {'severity': 'critical', 'kind': 'node-down', 'text': 'cannot reach a node', 'node': 'n1'}

@@ -81,7 +81,8 @@ class Year:
         self.tls = self.internet.start_authority(self.clock, options.work, options.logs)
         self.machines, self.faults, self.findings, self.sizes = [], [], {}, []
         self.shop = self.newsletter = None
-        self.statuses = self.standstills = 0
+        self.statuses = 0
+        self.standstills = []  # moments of the calls of status during a standstill
         self.status_due = self.backup_day = self.campaign_day = 0
 
     def say(self, text):
@@ -170,12 +171,24 @@ class Year:
         lately = {each.kind for each in list(self.ledger.messages.values()) if each.ended > time.time() - 2 * DAY}
         status = checks.Status(time.monotonic(), self.clock.day, machine.node, done.returncode, problems,
                                min(before, self.ledger.standstill_seconds()), lately & REFUSING_KINDS)
-        self.standstills += status.standstill_seconds > checks.STANDSTILL_SECONDS
+        if status.standstill_seconds > checks.STANDSTILL_SECONDS:
+            self.follow_standstill(status)
         with open(self.options.logs / 'status.log', 'a', encoding='utf-8') as log:
             print(f'{status.moment - self.began:5.0f} s  day {status.day:3}  {status.node}: exit {status.exit_status}, {self.ledger.waiting()} wait,'
                   f' standstill {status.standstill_seconds:.0f} s', *map(checks.describe, problems), sep='\n    ', file=log)
         self.find(checks.of_status(status, self.faults))
         return status
+
+    def follow_standstill(self, status):
+        """Counts a call during a standstill. If it has a finding, waits to see whether the standstill is at its end."""
+        status.was_judged = bool(self.standstills) and self.standstills[-1] > status.moment - status.standstill_seconds
+        self.standstills.append(status.moment)
+        if any(checks.of_status(status, self.faults)):
+            while self.ledger.moved < status.moment and time.monotonic() < status.moment + checks.RESUMPTION_SECONDS:
+                time.sleep(0.1)
+            if self.ledger.moved >= status.moment:
+                status.resumed = self.ledger.moved
+                self.say(f'mail moves {status.resumed - status.moment:.0f} s after a call of status')
 
     def watch(self, condition, what, seconds=ARRIVAL_SECONDS):
         """Watches the cluster until a condition holds."""
@@ -417,7 +430,7 @@ class Year:
         ends = [end for each in messages for end in each.ends.values()]
         self.say(f'{len(messages)} messages: ' + ', '.join(f'{ends.count(each)} {each}' for each in sorted(set(ends)))
                  + f'; {sum(len(each.arrivals) > 1 for each in messages)} arrived twice')
-        self.say(f'{certificates} certificates; {self.statuses} calls of status, {self.standstills} of them during a standstill')
+        self.say(f'{certificates} certificates; {self.statuses} calls of status, {len(self.standstills)} of them during a standstill')
 
     def old_data(self, messages):
         """Looks for data that docs/operate/data-retention.md says is gone. Recent data shows that each search works."""
