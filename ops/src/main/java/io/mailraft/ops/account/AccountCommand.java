@@ -23,6 +23,7 @@ import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Terminal;
+import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.flow.Priority;
 import java.io.BufferedReader;
 import java.io.Console;
@@ -141,7 +142,7 @@ public final class AccountCommand extends AdminCommand {
           new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       return nonEmpty(Optional.ofNullable(input.readLine()).orElse(""));
     } catch (IOException e) {
-      throw invalid("cannot read standard input: " + e, e);
+      throw invalid("cannot read standard input: " + FileErrors.text(e), e);
     }
   }
 
@@ -360,7 +361,7 @@ public final class AccountCommand extends AdminCommand {
           ImportAccountsRequest.newBuilder().setUsersFile(Files.readString(file)).build();
       imported = rpc(AccountsGrpc.getImportAccountsMethod(), request);
     } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
     output(
         imported,

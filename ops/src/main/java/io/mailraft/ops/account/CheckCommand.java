@@ -9,6 +9,7 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -67,7 +68,7 @@ public final class CheckCommand extends AdminCommand implements Callable<Integer
       }
       return ByteString.copyFrom(begin, 0, end);
     } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
   }
 

@@ -9,6 +9,7 @@ import io.mailraft.api.admin.RotateDkimKeysResponse;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ReasonOption;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -113,7 +114,7 @@ public final class DkimCommand extends AdminCommand {
       }
       return text;
     } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
   }
 

@@ -14,6 +14,7 @@ import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Terminal;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -71,7 +72,7 @@ public final class SecretCommand extends AdminCommand {
     try (InputStream in = Files.newInputStream(file)) {
       return ByteString.copyFrom(in.readNBytes(BYTES_MAX));
     } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
   }
 
@@ -94,7 +95,7 @@ public final class SecretCommand extends AdminCommand {
       end -= end < value.size() && end > 0 && value.byteAt(end - 1) == '\r' ? 1 : 0;
       return value.substring(0, end);
     } catch (IOException e) {
-      throw invalid("cannot read standard input: " + e, e);
+      throw invalid("cannot read standard input: " + FileErrors.text(e), e);
     }
   }
 

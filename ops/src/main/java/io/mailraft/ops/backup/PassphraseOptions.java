@@ -1,6 +1,7 @@
 package io.mailraft.ops.backup;
 
 import io.mailraft.ops.command.Terminal;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -78,7 +79,7 @@ final class PassphraseOptions {
     } catch (IOException e) {
       throw new ParameterException(
           spec.commandLine(),
-          "cannot read the passphrase from " + path + " as UTF-8 text: " + e,
+          "cannot read the passphrase from " + path + " as UTF-8 text: " + FileErrors.text(e),
           e);
     }
   }

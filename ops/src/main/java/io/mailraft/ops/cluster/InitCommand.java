@@ -3,6 +3,7 @@ package io.mailraft.ops.cluster;
 import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -46,7 +47,7 @@ public final class InitCommand extends BaseCommand implements Callable<Integer> 
     } catch (FileAlreadyExistsException e) {
       return failed(e.getFile() + " exists already; nothing was changed");
     } catch (IOException e) {
-      return failed("cannot write " + file + ": " + e);
+      return failed("cannot write " + file + ": " + FileErrors.text(e));
     }
     PrintWriter out = out();
     out.println("created " + file);

@@ -19,6 +19,7 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Times;
+import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
@@ -224,7 +225,7 @@ public final class SuppressionCommand extends AdminCommand {
           ? new InputStreamReader(System.in, StandardCharsets.UTF_8)
           : Files.newBufferedReader(Path.of(file));
     } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + e, e);
+      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
   }
 
