@@ -14,12 +14,19 @@ import java.util.PriorityQueue;
  *
  * <p>Each queue has some mail for dead hosts, and a quiet zone delivers nothing else for days. So
  * only two things count: mail that became due after the last delivery of the zone, and older mail
- * that had not failed until then. The older mail must be a considerable part of the recent mail,
- * because the dead hosts of each campaign are the last ones to fail.
+ * that had not failed when the attempt of that delivery began. The older mail must be a
+ * considerable part of the recent mail, because the dead hosts of each campaign are the last ones
+ * to fail.
  */
 public final class Backlog {
   /** Time without a delivery that is a standstill. With the age of a scan, it is below a minute. */
   private static final Duration STANDSTILL = Duration.ofSeconds(45);
+
+  /**
+   * Assumed duration of a slow attempt. Its success shows only that mail could leave when it began,
+   * for example with cached DNS records.
+   */
+  private static final Duration SLOW_ATTEMPT = Duration.ofMinutes(2);
 
   /** Fewer deliveries can all have bad addresses. */
   public static final int DELIVERIES_MIN = 5;
@@ -121,16 +128,18 @@ public final class Backlog {
 
   /** Returns a typical delivery if the mail stands still. */
   public Optional<Waiting> standstill(TrafficHistory.LastDelivery last) {
-    long failed = countAfter(failures, last.millis());
-    long considerable =
-        Math.clamp((long) last.recent() / RECIPIENTS_PER_DEAD_HOST, DELIVERIES_MIN, OLDER_MAX);
+    long failed = countAfter(failures, last.millis() - SLOW_ATTEMPT.toMillis());
+    long failedAfterLast = countAfter(failures, last.millis());
+    long considerable = Math.max((long) last.recent() / RECIPIENTS_PER_DEAD_HOST, DELIVERIES_MIN);
     boolean isEnough =
         countAfter(starts, last.millis()) == DELIVERIES_MIN
-            || untriedCount + failed >= considerable;
+            || untriedCount + failed >= considerable
+            // In two minutes, the dead hosts of a large campaign alone can reach this number.
+            || untriedCount + failedAfterLast >= OLDER_MAX;
     if (!isEnough || nowMillis - last.millis() < STANDSTILL.toMillis()) {
       return Optional.empty();
     }
     // A reply says more than the wait of a delivery without an attempt.
-    return failed >= Math.min(untriedCount, DELIVERIES_MIN) ? lastFailed : untried;
+    return failed >= untriedCount || failedAfterLast >= DELIVERIES_MIN ? lastFailed : untried;
   }
 }

@@ -73,6 +73,39 @@ class BacklogTest {
   }
 
   @Test
+  void an_attempt_that_succeeds_late_does_not_hide_the_failures_of_its_time() {
+    Backlog backlog = of(17, failed(ago(90)), ago(110));
+
+    assertThat(backlog.standstill(new LastDelivery(ago(50), 7)))
+        .map(Backlog.Waiting::reply)
+        .contains(TIMEOUT);
+    assertThat(backlog.standstill(new LastDelivery(ago(40), 7))).as("too early").isEmpty();
+    assertThat(backlog.standstill(delivered(50))).as("a small part of a campaign").isEmpty();
+  }
+
+  @Test
+  void a_few_failures_before_the_last_delivery_do_not_explain_much_mail_without_an_attempt() {
+    Backlog campaign = of(500, StoredDelivery.newBuilder(), ago(200));
+
+    add(campaign, 9, failed(ago(90)), ago(200));
+    assertThat(campaign.standstill(delivered(50))).map(Backlog.Waiting::reply).contains("");
+  }
+
+  @Test
+  void failures_long_before_the_last_delivery_are_no_standstill() {
+    assertThat(of(17, failed(ago(400)), ago(420)).standstill(new LastDelivery(ago(100), 1)))
+        .isEmpty();
+  }
+
+  @Test
+  void in_a_large_campaign_only_failures_after_the_last_delivery_count() {
+    LastDelivery last = new LastDelivery(ago(60), 500_000);
+
+    assertThat(of(2000, failed(ago(70)), ago(100)).standstill(last)).isEmpty();
+    assertThat(of(2000, failed(ago(50)), ago(100)).standstill(last)).isPresent();
+  }
+
+  @Test
   void dead_hosts_at_the_end_of_a_campaign_are_no_standstill() {
     assertThat(of(30, StoredDelivery.newBuilder(), ago(100)).standstill(delivered(50))).isEmpty();
     assertThat(of(30, failed(ago(20)), ago(100)).standstill(delivered(50))).isEmpty();
