@@ -59,8 +59,9 @@ class Status:
     resumed: float = math.inf  # monotonic seconds of the next arrival, if the test has waited for it
 
     def is_at_end_of_standstill(self):
-        """Returns whether the cause can be gone. A call that has got no answer cannot show that."""
-        return self.was_judged and self.exit_status != EXIT_UNREACHABLE and self.resumed <= self.moment + RESUMPTION_SECONDS
+        """Returns whether the cause can be gone. The call must still report the standstill itself."""
+        is_reported = any(each['kind'] == 'standstill' for each in self.problems)
+        return is_reported and self.was_judged and self.resumed <= self.moment + RESUMPTION_SECONDS
 
 
 @dataclasses.dataclass

@@ -51,8 +51,8 @@ class ChecksTest(unittest.TestCase):
         self.assertTrue(status(210, [STANDSTILL], standstill=110, was_judged=True, resumed=230))
         self.assertTrue(status(210, [STANDSTILL], standstill=110, was_judged=True))
         self.assertTrue(status(210, [STANDSTILL], standstill=110, resumed=220))
-        self.assertTrue(status(210, [], standstill=110, exit_status=checks.EXIT_UNREACHABLE, was_judged=True, resumed=220))
-        self.assertIn('false problem', status(210, [DEAD], standstill=110, was_judged=True, resumed=220)[0])
+        self.assertTrue(status(210, [], standstill=110, was_judged=True, resumed=220))
+        self.assertIn('false problem', status(210, [STANDSTILL, DEAD], standstill=110, was_judged=True, resumed=220)[0])
 
     def test_a_node_that_does_not_run_needs_a_fault_that_stops_nodes(self):
         down = {'severity': 'critical', 'kind': 'node-down', 'text': 'cannot reach a node', 'node': 'n1'}
