@@ -104,7 +104,9 @@ class SeededBugsTest {
     BugScenario bugScenario = BugScenario.of(bug);
     RunResult result =
         run(TortureOptions.ofPlan(SEED, bugScenario.plan(), bugScenario.load()).withSeededBug(bug));
-    assertThat(result.failed(bugScenario.check())).isTrue();
+    assertThat(result.failed(bugScenario.check()))
+        .as("the check %s finds %s", bugScenario.check(), bug.label())
+        .isTrue();
     assertThat(result.failed(Check.SEEDED)).isFalse();
   }
 

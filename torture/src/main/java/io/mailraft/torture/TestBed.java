@@ -223,10 +223,11 @@ final class TestBed implements AutoCloseable {
     }
     SeededBug seededBug = options.seededBug().get();
     for (NodeProcess node : cluster.allNodes()) {
-      if (Files.exists(node.errorLog())
-          && Files.readString(node.errorLog(), StandardCharsets.ISO_8859_1)
-              .contains(SeededBugAgent.logMark(seededBug))) {
-        return Optional.empty();
+      if (Files.exists(node.errorLog())) {
+        String errors = Files.readString(node.errorLog(), StandardCharsets.ISO_8859_1);
+        if (SeededBugAgent.logMarks(seededBug).stream().allMatch(errors::contains)) {
+          return Optional.empty();
+        }
       }
     }
     return Optional.of(

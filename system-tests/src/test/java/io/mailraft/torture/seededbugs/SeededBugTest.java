@@ -21,13 +21,15 @@ class SeededBugTest {
 
   @ParameterizedTest
   @EnumSource
-  void the_changed_class_is_valid(SeededBug bug) throws Exception {
-    byte[] before = bytes(bug.className());
-    byte[] after = BytecodePatch.apply(bug, before, ClassLoader.getSystemClassLoader());
-    assertThat(after).isNotEqualTo(before);
-    assertThat(ClassFile.of().verify(after)).isEmpty();
-    // Loading the class applies more checks than the verification of its code.
-    assertThat(new Definer().define(bug.className(), after).getName()).isEqualTo(bug.className());
+  void the_changed_classes_are_valid(SeededBug bug) throws Exception {
+    for (String name : bug.classNames()) {
+      byte[] before = bytes(name);
+      byte[] after = BytecodePatch.apply(bug, name, before, ClassLoader.getSystemClassLoader());
+      assertThat(after).isNotEqualTo(before);
+      assertThat(ClassFile.of().verify(after)).isEmpty();
+      // Loading the class applies more checks than the verification of its code.
+      assertThat(new Definer().define(name, after).getName()).isEqualTo(name);
+    }
   }
 
   private static final class Definer extends ClassLoader {
@@ -39,8 +41,10 @@ class SeededBugTest {
   @Test
   void a_bug_that_does_not_fit_is_rejected() throws Exception {
     byte[] other = bytes("java.lang.Object");
-    assertThatThrownBy(() ->
-            BytecodePatch.apply(SeededBug.IGNORE_LEASE, other, ClassLoader.getSystemClassLoader()))
+    SeededBug bug = SeededBug.IGNORE_LEASE;
+    String name = bug.classNames().iterator().next();
+    ClassLoader loader = ClassLoader.getSystemClassLoader();
+    assertThatThrownBy(() -> BytecodePatch.apply(bug, name, other, loader))
         .hasMessageContaining("ignore-lease does not fit the code")
         .hasMessageContaining("alive");
   }

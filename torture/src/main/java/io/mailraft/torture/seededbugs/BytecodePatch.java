@@ -16,10 +16,11 @@ final class BytecodePatch {
   /**
    * Returns the class with the bug.
    *
+   * @param className one of the classes that the bug changes
    * @param loader loader of the classes that the class refers to
    * @throws IllegalStateException if the class no longer contains the code that the bug replaces
    */
-  static byte[] apply(SeededBug seededBug, byte[] bytes, ClassLoader loader) {
+  static byte[] apply(SeededBug seededBug, String className, byte[] bytes, ClassLoader loader) {
     ClassFile file =
         ClassFile.of(
             // Debug tables may refer to local variables that the changed code no longer has.
@@ -28,14 +29,14 @@ final class BytecodePatch {
                 ClassHierarchyResolver.defaultResolver()
                     .orElse(ClassHierarchyResolver.ofResourceParsing(loader))));
     byte[] changed = bytes;
-    for (SeededBug.Edit edit : seededBug.edits()) {
+    for (SeededBug.Edit edit : seededBug.edits(className)) {
       ClassModel before = file.parse(changed);
       byte[] after = file.transformClass(before, transform(edit));
       if (unchanged(before, file.parse(after), edit.method())) {
         throw new IllegalStateException(
             seededBug.label()
                 + " does not fit the code: method missing or changed: "
-                + seededBug.className()
+                + className
                 + "."
                 + edit.method());
       }

@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -149,10 +151,16 @@ public enum SeededBug {
       Edit.atStart("isReady", code -> code.iconst_0().ireturn()),
       Edit.atStart("giveUp", CodeBuilder::return_),
       Edit.atStart("requestElection", code -> code.iconst_1().ireturn())),
-  /** A node that cannot reach a receiver defers the mail instead of handing it over. */
+  /**
+   * A node that cannot reach a receiver defers the mail instead of handing it over. The mail waits
+   * for its regular retry; the early one after an outage could still meet the limit of I14.
+   */
   NO_HANDOVER(
-      "io.mailraft.delivery.schedule.Handovers",
-      Edit.atStart("mayLeave", code -> code.iconst_0().ireturn())),
+      Map.of(
+          "io.mailraft.delivery.schedule.Handovers",
+          List.of(Edit.atStart("mayLeave", code -> code.iconst_0().ireturn())),
+          "io.mailraft.queue.shard.claim.OutageRecovery",
+          List.of(Edit.atStart("startPass", code -> code.iconst_0().ireturn())))),
   /** A node is ready although it accepts no mail. */
   ALWAYS_READY(
       "io.mailraft.queue.Queue",
@@ -350,14 +358,15 @@ public enum SeededBug {
     }
   }
 
-  private final String className;
-
   @SuppressWarnings("ImmutableEnumChecker") // Edits have no state.
-  private final List<Edit> edits;
+  private final Map<String, List<Edit>> editsByClass;
 
   SeededBug(String className, Edit... edits) {
-    this.className = className;
-    this.edits = List.of(edits);
+    this(Map.of(className, List.of(edits)));
+  }
+
+  SeededBug(Map<String, List<Edit>> editsByClass) {
+    this.editsByClass = editsByClass;
   }
 
   private static Predicate<CodeElement> isCall(String owner, String method) {
@@ -367,13 +376,13 @@ public enum SeededBug {
             && call.name().equalsString(method);
   }
 
-  /** Returns the name of the class that the bug changes, with dots. */
-  String className() {
-    return className;
+  /** Returns the names of the classes that the bug changes, with dots. */
+  Set<String> classNames() {
+    return editsByClass.keySet();
   }
 
-  List<Edit> edits() {
-    return edits;
+  List<Edit> edits(String className) {
+    return editsByClass.getOrDefault(className, List.of());
   }
 
   /** Returns the name on the command line, such as {@code lose-claim}. */

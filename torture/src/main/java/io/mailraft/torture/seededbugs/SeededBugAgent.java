@@ -60,9 +60,13 @@ public final class SeededBugAgent {
     return "-javaagent:" + jar + "=" + seededBug.label();
   }
 
-  /** Returns the line that the agent writes to stderr after it has changed the class. */
-  public static String logMark(SeededBug seededBug) {
-    return "seeded bug " + seededBug.label() + " added to " + seededBug.className();
+  /** Returns the lines that the agent writes to stderr, one after each class that it changes. */
+  public static List<String> logMarks(SeededBug seededBug) {
+    return seededBug.classNames().stream().map(name -> logMark(seededBug, name)).toList();
+  }
+
+  private static String logMark(SeededBug seededBug, String className) {
+    return "seeded bug " + seededBug.label() + " added to " + className;
   }
 
   /** Starts the agent. The JVM calls this method before the main method of the node. */
@@ -71,7 +75,7 @@ public final class SeededBugAgent {
       SeededBug seededBug = SeededBug.parse(argument);
       instrumentation.addTransformer(new Transformer(seededBug), true);
       for (Class<?> loaded : instrumentation.getAllLoadedClasses()) {
-        if (loaded.getName().equals(seededBug.className())) {
+        if (seededBug.classNames().contains(loaded.getName())) {
           instrumentation.retransformClasses(loaded);
         }
       }
@@ -153,8 +157,12 @@ public final class SeededBugAgent {
   private static final class Transformer implements ClassFileTransformer {
     private final SeededBug seededBug;
 
+    /** A copy, because the search must not load a class: that would call this transformer again. */
+    private final List<String> classNames;
+
     Transformer(SeededBug seededBug) {
       this.seededBug = seededBug;
+      this.classNames = List.copyOf(seededBug.classNames());
     }
 
     @Override
@@ -164,14 +172,18 @@ public final class SeededBugAgent {
         @Nullable Class<?> redefined,
         @Nullable ProtectionDomain domain,
         byte[] bytes) {
-      if (!name.equals(seededBug.className().replace('.', '/'))) {
+      String className = name.replace('/', '.');
+      if (!classNames.contains(className)) {
         return null;
       }
       try {
         byte[] changed =
             BytecodePatch.apply(
-                seededBug, bytes, loader == null ? ClassLoader.getSystemClassLoader() : loader);
-        System.err.println(logMark(seededBug));
+                seededBug,
+                className,
+                bytes,
+                loader == null ? ClassLoader.getSystemClassLoader() : loader);
+        System.err.println(logMark(seededBug, className));
         return changed;
       } catch (RuntimeException e) {
         abort(e);
