@@ -34,6 +34,10 @@ class OldCopyTest {
     cluster.start("n2");
     cluster.start("n1");
     cluster.propose(TestCluster.token(2));
+    // The copy can repeat the term. With the same last term and index, the logs would seem equal.
+    for (int filler = 100; filler < 120; filler++) {
+      cluster.propose(TestCluster.token(filler));
+    }
     cluster.settle();
     long term = cluster.group("n1").term();
     cluster.stop("n1");
