@@ -30,6 +30,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
@@ -126,6 +127,20 @@ class CraftedAppendsTest {
     disk.complete(true);
     assertThat(first.join().getResult()).isEqualTo(AppendResult.SUCCESS);
     assertThat(repeated.join().getResult()).isEqualTo(AppendResult.SUCCESS);
+  }
+
+  @Test
+  void i1_no_entry_is_acknowledged_in_a_term_that_could_not_be_stored(@TempDir Path empty)
+      throws IOException {
+    disk.complete(true);
+    // Without a handler of the failure, the replica keeps running, as it does until it is closed.
+    ((RaftStorageImpl) replica.getRaftStorage())
+        .setMetadataFile(VoteFile.open(empty.resolve("group/missing/raft-meta"), _ -> {}));
+    AppendEntriesRequestProto request = firstEntry(1, List.of(FOLLOWER, LEADER, "third"));
+    assertThatThrownBy(() -> server.appendEntries(request)).hasMessageContaining("cannot write");
+
+    assertThatThrownBy(() -> server.appendEntries(request))
+        .hasMessageContaining("an earlier write of the vote failed");
   }
 
   @Test
