@@ -38,6 +38,9 @@ public final class StorageHistory {
   private final Map<String, StorageMark> others = new ConcurrentHashMap<>();
   private volatile List<StorageMark> own = List.of();
 
+  /** Marks of the other nodes from the file. They are older than each answer to this process. */
+  private volatile Map<String, StorageMark> othersAtStart = Map.of();
+
   /** Whether another node has started since the last write. */
   private volatile boolean hasNewProcess;
 
@@ -63,7 +66,8 @@ public final class StorageHistory {
   /** Reads the marks, and writes the first one of this process. */
   public synchronized void open(long storage) throws IOException {
     StorageMarks stored = StorageMarks.parseFrom(ChecksumFile.read(file).orElse(ByteString.EMPTY));
-    others.putAll(stored.getOthersMap());
+    othersAtStart = stored.getOthersMap();
+    others.putAll(othersAtStart);
     List<StorageMark> next = new ArrayList<>(stored.getOwnList());
     next.add(
         StorageMark.newBuilder()
@@ -125,7 +129,8 @@ public final class StorageHistory {
   }
 
   /**
-   * Compares and keeps the marks of the node that answers at the address of a member. Does not
+   * Compares and keeps the marks of the node that answers at the address of a member. Answers can
+   * arrive in any order, so one that lacks the mark of another answer proves no old copy. Does not
    * block.
    */
   public void onAnswer(String node, StorageMarks marks) {
@@ -136,7 +141,7 @@ public final class StorageHistory {
     checkOwn(node, marks);
     StorageMark newest = marks.getOwnList().getLast();
     StorageMark before = others.get(node);
-    if (isStarting && lacks(marks.getOwnList(), before)) {
+    if (isStarting && lacks(marks.getOwnList(), othersAtStart.get(node))) {
       hasMetOldCopy = true;
     }
     StorageMark kept =

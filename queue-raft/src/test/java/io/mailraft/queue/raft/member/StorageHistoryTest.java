@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.api.member.StorageMarks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,6 +90,42 @@ class StorageHistoryTest {
     meet(drill, watcher);
 
     assertThat(outdated).containsExactly("copy");
+  }
+
+  @Test
+  void i2_a_starting_node_notices_a_running_old_copy() throws IOException {
+    StorageHistory watcher = start("n2", "watcher", 2);
+    StorageHistory original = start("n1", "original", 1);
+    meet(original, watcher);
+    copy();
+    run(original, 1);
+    meet(original, watcher);
+    watcher.close();
+    StorageHistory restarted = start("n2", "watcher", 2);
+
+    restarted.onAnswer("n1", start("n1", "copy", 1).marks());
+
+    assertThat(restarted.hasMetOldCopy()).isTrue();
+  }
+
+  @Test
+  void i14_answers_that_arrive_out_of_order_are_no_old_copy() throws IOException {
+    StorageHistory watcher = start("n2", "watcher", 2);
+    StorageHistory original = start("n1", "original", 1);
+    meet(original, watcher);
+    watcher.close();
+    StorageHistory restarted = start("n2", "watcher", 2);
+    StorageMarks first = original.marks();
+    run(original, 1);
+    StorageMarks second = original.marks();
+
+    restarted.onAnswer("n1", second);
+    restarted.onAnswer("n1", first);
+    restarted.onAnswer("n1", start("n1", "original", 1).marks());
+    restarted.onAnswer("n1", second);
+
+    assertThat(restarted.hasMetOldCopy()).isFalse();
+    assertThat(outdated).isEmpty();
   }
 
   @Test
