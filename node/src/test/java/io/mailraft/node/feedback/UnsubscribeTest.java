@@ -136,20 +136,16 @@ class UnsubscribeTest {
 
   private CompletableFuture<HttpResponse<String>> request(
       String method, String path, String type, String body) {
-    return client.sendAsync(prepare(method, path, type, body).build(), BodyHandlers.ofString());
+    return client.sendAsync(
+        HttpRequest.newBuilder(URI.create("https://localhost:" + port + path))
+            .header("Content-Type", type)
+            .method(method, BodyPublishers.ofString(body))
+            .build(),
+        BodyHandlers.ofString());
   }
 
-  /** Uses HTTP/1.1. With HTTP/2, a reset can hide a refusal that precedes the end of the body. */
   private int status(String method, String path, String body) {
-    HttpRequest request =
-        prepare(method, path, FORM, body).version(HttpClient.Version.HTTP_1_1).build();
-    return client.sendAsync(request, BodyHandlers.discarding()).join().statusCode();
-  }
-
-  private HttpRequest.Builder prepare(String method, String path, String type, String body) {
-    return HttpRequest.newBuilder(URI.create("https://localhost:" + port + path))
-        .header("Content-Type", type)
-        .method(method, BodyPublishers.ofString(body));
+    return request(method, path, FORM, body).join().statusCode();
   }
 
   private void unsubscribe(String account, String recipient) throws Exception {

@@ -46,6 +46,7 @@ public final class GuardedServers {
         .childChannelPipelineCustomizer(ReadTurns::addTo)
         .childChannelPipelineCustomizer(BodyPieces::addTo)
         .childChannelPipelineCustomizer(closing)
-        .childChannelPipelineCustomizer(ControlFrameLimit::addTo);
+        .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
+        .childChannelPipelineCustomizer(EarlyResponseReset::addTo);
   }
 }
