@@ -22,6 +22,7 @@ import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
+import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.ForwardedBytes;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
@@ -31,6 +32,7 @@ import io.mailraft.queue.store.Table;
 import io.mailraft.queue.traffic.TrafficRecorder;
 import io.mailraft.runtime.flow.Sender;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +45,8 @@ import java.util.stream.IntStream;
  *
  * <p>A message becomes visible when its {@code StoreMessage} record is applied. That record is
  * rejected unless every chunk is stored (I3). The id of a message stays known for some time after
- * the message ended, so a repeated submission changes nothing.
+ * the message ended, so a repeated submission changes nothing. Another message with that id is
+ * refused: a node can repeat ids if its disk was set back.
  */
 final class MessageTable {
   /** Maximum number of recipients of a message, independent of the limits of the listeners. */
@@ -83,8 +86,9 @@ final class MessageTable {
   Optional<ApplyResult> store(StoreMessage record, AppliedPosition at, Batch batch) {
     long stampMillis = at.stampMillis();
     MessageId id = MessageId.of(record.getId());
-    if (isKnown(id, batch)) {
-      return Optional.empty();
+    Optional<StoredMessage> known = find(id, batch).or(() -> TimelineTable.findEnded(id, batch));
+    if (known.isPresent()) {
+      return isRepetition(record, known.get()) ? Optional.empty() : idTaken(id, at);
     }
     Optional<String> problem = check(id, record);
     if (problem.isPresent()) {
@@ -95,10 +99,7 @@ final class MessageTable {
     if (chunks == 0) {
       chunks = 1;
       if (batch.contains(ShardKeys.UPLOAD, uploadKey)) {
-        return Optional.of(
-            new ApplyResult.Refused(
-                at.index(),
-                "message " + id + " has its content in the record, but chunks are stored as well"));
+        return idTaken(id, at);
       }
       batch.put(
           ShardKeys.BODY,
@@ -106,6 +107,9 @@ final class MessageTable {
           ContentRow.of(id, 0, new Chunk(record.getBody(), record.getCompressed())));
     } else {
       BitSet stored = upload(id, batch).map(MessageTable::chunksOf).orElseGet(BitSet::new);
+      if (chunks > 0 && stored.length() > chunks) {
+        return idTaken(id, at);
+      }
       if (stored.cardinality() != chunks || stored.length() != chunks) {
         // If chunks are missing, they were removed because the upload was idle for too long, and
         // the client can start again.
@@ -168,6 +172,26 @@ final class MessageTable {
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns whether the record is the one that has stored the message with its id. */
+  private static boolean isRepetition(StoreMessage record, StoredMessage known) {
+    Envelope envelope = record.getEnvelope();
+    if (known.getEndedMillis() != 0 && EndedRow.isBare(known)) {
+      // Only the end is left. The repeated record was made before it.
+      return record.getRecipientsCount() > 0
+          && envelope.getAcceptedMillis() <= known.getEndedMillis();
+    }
+    return envelope.getAcceptedMillis() == known.getEnvelope().getAcceptedMillis()
+        && record.getBodyBytes() == known.getBodyBytes()
+        && envelope.getNotification().equals(known.getEnvelope().getNotification());
+  }
+
+  /** The refusal is temporary, because the next submission gets another id. */
+  private static Optional<ApplyResult> idTaken(MessageId id, AppliedPosition at) {
+    return Optional.of(
+        new ApplyResult.Refused(
+            at.index(), Reason.BUSY, "the id " + id + " belongs to another message; try again"));
   }
 
   private static int openRecipients(StoreMessage record) {
@@ -238,30 +262,33 @@ final class MessageTable {
   }
 
   /** Stores a chunk of an upload. Returns the reason if the record is rejected. */
-  Optional<String> storeChunk(StoreChunk record, long stampMillis, Batch batch) {
+  Optional<ApplyResult> storeChunk(StoreChunk record, AppliedPosition at, Batch batch) {
     MessageId id = MessageId.of(record.getId());
     if (isKnown(id, batch)) {
       return Optional.empty();
     }
     int number = record.getNumber();
     if (number < 0 || number >= CHUNKS_MAX) {
-      return Optional.of("message " + id + " has more than " + CHUNKS_MAX + " chunks");
+      return Optional.of(
+          new ApplyResult.Refused(
+              at.index(), "message " + id + " has more than " + CHUNKS_MAX + " chunks"));
     }
+    byte[] key = ShardKeys.body(id, number);
+    byte[] row = ContentRow.of(id, number, new Chunk(record.getBody(), record.getCompressed()));
     BitSet stored = upload(id, batch).map(MessageTable::chunksOf).orElseGet(BitSet::new);
     if (stored.get(number)) {
-      return Optional.empty();
+      boolean isSame =
+          batch.get(ShardKeys.BODY, key).filter(known -> Arrays.equals(known, row)).isPresent();
+      return isSame ? Optional.empty() : idTaken(id, at);
     }
     stored.set(number);
-    batch.put(
-        ShardKeys.BODY,
-        ShardKeys.body(id, number),
-        ContentRow.of(id, number, new Chunk(record.getBody(), record.getCompressed())));
+    batch.put(ShardKeys.BODY, key, row);
     batch.put(
         ShardKeys.UPLOAD,
         ShardKeys.message(id),
         StoredUpload.newBuilder()
             .setChunks(ByteString.copyFrom(stored.toByteArray()))
-            .setLastMillis(stampMillis)
+            .setLastMillis(at.stampMillis())
             .build()
             .toByteArray());
     return Optional.empty();

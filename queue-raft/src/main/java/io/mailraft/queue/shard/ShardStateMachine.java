@@ -337,12 +337,7 @@ final class ShardStateMachine implements ReplicatedState {
     }
     return switch (record.getKindCase()) {
       case STORE_MESSAGE -> store(record.getStoreMessage(), at, batch);
-      case STORE_CHUNK ->
-          result(
-              at,
-              messages
-                  .storeChunk(record.getStoreChunk(), at.stampMillis(), batch)
-                  .map(text -> new ApplyResult.Refused(at.index(), text)));
+      case STORE_CHUNK -> result(at, messages.storeChunk(record.getStoreChunk(), at, batch));
       case DROP_UPLOADS -> {
         int dropped = 0;
         for (ByteString id : record.getDropUploads().getIdsList()) {

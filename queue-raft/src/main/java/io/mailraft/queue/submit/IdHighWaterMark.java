@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,6 +17,10 @@ import org.slf4j.LoggerFactory;
  * clock and after the time of everything that is stored, because the ids of the last process can be
  * ahead of both.
  *
+ * <p>An old copy of the disk has a mark from which another process has already continued. So each
+ * process begins at a random distance from the mark. If an id still repeats, its shard refuses the
+ * message temporarily.
+ *
  * <p><b>Crash.</b> {@link #move} writes and syncs a second file, renames it, and syncs the
  * directory. A crash leaves the old mark or the new one.
  */
@@ -24,6 +29,9 @@ public final class IdHighWaterMark {
 
   /** Ids are ahead of the clock by a minute for each of several restarts in quick succession. */
   static final long SKIPPED_MILLIS = 600_000;
+
+  /** Limit of the random distance. It is small, because the order of the queue follows the ids. */
+  static final long SPREAD_MILLIS = 10_000;
 
   /** Ids have room for 43 bits of milliseconds. */
   private static final long MILLIS_MAX = (1L << 43) - 1;
@@ -66,12 +74,13 @@ public final class IdHighWaterMark {
   }
 
   /**
-   * Returns a millisecond that none of this node's ids has reached.
+   * Returns a millisecond at or after the mark, from which a process continues.
    *
    * @param knownMillis current time, or the time of the newest stored entry if that is later
    */
   synchronized long startMillis(long knownMillis) {
-    return lost ? Math.max(millis, knownMillis + SKIPPED_MILLIS) : millis;
+    long unused = lost ? Math.max(millis, knownMillis + SKIPPED_MILLIS) : millis;
+    return unused + ThreadLocalRandom.current().nextLong(SPREAD_MILLIS);
   }
 
   /** Returns the millisecond that no id may reach before the mark is moved. */

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * the first one after a minute without mail, or after a jump of the clock.
  *
  * <p><b>Crash.</b> No id beyond the mark is given out before the new mark is on disk. A crash skips
- * at most {@link #AHEAD_MILLIS} of ids.
+ * at most {@link #AHEAD_MILLIS} and {@link IdHighWaterMark#SPREAD_MILLIS} of ids.
  */
 public final class MessageIdGenerator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MessageIdGenerator.class);

@@ -77,6 +77,21 @@ class MessageIdGeneratorTest {
     }
   }
 
+  @Test
+  void processes_from_the_same_copy_of_the_mark_begin_with_different_ids() throws IOException {
+    Set<MessageId> first = new HashSet<>();
+    for (int start = 0; start < 20; start++) {
+      Files.write(file(), ByteBuffer.allocate(Long.BYTES).putLong(NOW + 60_000).array());
+      try (MessageIdGenerator source = open(0)) {
+        first.add(source.next(0));
+      }
+    }
+    // Two of the random starts can be equal.
+    assertThat(first)
+        .hasSizeGreaterThan(10)
+        .allSatisfy(id -> assertThat(id.millis()).isBetween(NOW + 60_000, NOW + 70_000));
+  }
+
   /** At any time, the mark on disk must be after every id, because the process can crash. */
   @Test
   void no_id_reaches_the_mark_on_disk_while_the_clock_runs() throws IOException {
