@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #open} prepares everything and changes nothing that a start would not change. {@link
  * #complete} puts the result in place. The mark of message ids and the outcome journal are kept, so
- * ids stay unique, and the node still reports deliveries that it completed.
+ * ids continue after it, and the node still reports deliveries that it completed.
  */
 public final class Recovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);

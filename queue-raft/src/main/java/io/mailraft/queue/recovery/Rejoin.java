@@ -19,8 +19,8 @@ import java.util.function.Consumer;
  * Recovery of a node whose replicas are lost or damaged. The node keeps its identity, gets empty
  * replicas, and copies their content from the other nodes.
  *
- * <p>The mark of message ids and the outcome journal are kept. Message ids therefore stay unique,
- * and unconfirmed outcomes are still reported.
+ * <p>The high-water mark of message ids and the outcome journal are kept. Message ids therefore
+ * continue after that mark, and unconfirmed outcomes are still reported.
  */
 public final class Rejoin {
   /** Longest wait for the other nodes, for example until a container has its network. */

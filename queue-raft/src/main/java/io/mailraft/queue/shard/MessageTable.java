@@ -178,7 +178,7 @@ final class MessageTable {
   private static boolean isRepetition(StoreMessage record, StoredMessage known) {
     Envelope envelope = record.getEnvelope();
     if (known.getEndedMillis() != 0 && EndedRow.isBare(known)) {
-      // Only the end is left. The repeated record was made before it.
+      // The row has only the time of the end. A repeated record was accepted before that time.
       return record.getRecipientsCount() > 0
           && envelope.getAcceptedMillis() <= known.getEndedMillis();
     }
