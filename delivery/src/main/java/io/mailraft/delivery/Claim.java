@@ -165,8 +165,8 @@ public record Claim(
     /** No other node. This node attempts the delivery or defers it. */
     NONE,
     /**
-     * Some nodes that have not returned the delivery yet. They may get it only if this node has no
-     * usable source.
+     * Other nodes may be left. They get the delivery only if this node has no usable source, or
+     * gets no answer from the receiver.
      */
     LEFT,
     /** All nodes that serve the zone. No node has returned the delivery yet. */

@@ -60,8 +60,8 @@
  * <p>Network errors defer, after the site's other hosts and addresses were tried: 4.4.1 (no
  * connection), 4.4.2 (connection lost, timeout), 4.4.3 (DNS), 4.5.0 (not SMTP). A host that cannot
  * be reached, or leaves a command unanswered, is tried last for a minute. If no host has answered,
- * one other node tries before the delivery is deferred. Without a free socket, claims wait for up
- * to 30 s and then return to the queue. Content that cannot be read, or has another size than the
+ * other nodes try before the delivery is deferred. Without a free socket, claims wait for up to 30
+ * seconds and then return to the queue. Content that cannot be read, or has another size than the
  * envelope says, is never sent in part.
  *
  * <p>Limits on recipients per transaction and messages per connection are learned from replies.

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Hands claims over to another node if this node gets no answer from their receiver, because the
- * cause may be this node or its sources (I14). The queue allows that once in an attempt. Guarded by
- * the zone's lock.
+ * cause may be this node or its sources (I14). The queue allows that until a majority of the nodes
+ * has tried. Guarded by the zone's lock.
  *
  * <p>Claims do not wait until all addresses of all hosts have timed out. They leave after {@link
  * #SILENCE_MAX}, while the connection attempt continues.

@@ -31,7 +31,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SequencedMap;
@@ -489,8 +488,9 @@ final class ClaimScheduler implements ShardEvents {
         break;
       }
       Map.Entry<Integer, NodeClaims> node = next.get();
-      if (hasFailed(delivery, node.getKey())) {
-        node = nodes.nextNode(lane, Set.of(node.getKey())).orElse(node);
+      Set<Integer> failed = failedNodes(delivery);
+      if (failed.contains(node.getKey())) {
+        node = nodes.nextNode(lane, failed).orElse(node);
       }
       propose(plans, node.getKey(), node.getValue(), lane, delivery);
       picked++;
@@ -503,12 +503,14 @@ final class ClaimScheduler implements ShardEvents {
     return picked;
   }
 
-  /** Returns whether a node was the last one that has tried a delivery. */
-  private boolean hasFailed(DeliveryId delivery, int node) {
-    OptionalInt handedOverBy = reassignments.handedOverBy(delivery);
-    return handedOverBy.isPresent()
-        ? handedOverBy.getAsInt() == node
-        : Objects.equals(lastNodes.get(delivery), node);
+  /** Returns the nodes that got no answer in this attempt, or else the node of the last attempt. */
+  private Set<Integer> failedNodes(DeliveryId delivery) {
+    Set<Integer> unanswered = reassignments.unanswered(delivery);
+    if (!unanswered.isEmpty()) {
+      return unanswered;
+    }
+    Integer last = lastNodes.get(delivery);
+    return last == null ? Set.of() : Set.of(last);
   }
 
   /**

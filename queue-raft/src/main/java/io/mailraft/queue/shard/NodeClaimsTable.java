@@ -222,6 +222,11 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   }
 
   @Override
+  public int liveCount() {
+    return (int) fences.values().stream().filter(ShardStateMachine.Fence::live).count();
+  }
+
+  @Override
   public boolean takes(int node, String zone) {
     return of(node).takes(zone);
   }

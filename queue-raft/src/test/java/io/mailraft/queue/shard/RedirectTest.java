@@ -360,12 +360,98 @@ class RedirectTest {
   }
 
   @Test
-  void i14_a_delivery_without_an_answer_goes_to_the_named_node_and_no_further() {
+  void i14_a_delivery_without_an_answer_goes_to_the_named_node() {
     MessageId first = store();
     List.of(ONE, TWO, THREE).forEach(node -> attach(node, 5));
     assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
     handOver(ONE, first, THREE);
     assertThat(claimOnce()).isEqualTo(Map.of(THREE, List.of(first)));
+    assertThat(others).containsEntry(first, Others.NO_OTHERS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 0, 2", "4, 0, 3", "5, 0, 3", "5, 1, 3", "5, 2, 2", "6, 0, 4", "7, 0, 4"})
+  void i14_handovers_end_when_a_majority_of_the_live_nodes_has_tried(
+      int nodes, int dead, int tries) {
+    for (int node = ONE; node <= nodes; node++) {
+      fence(node, node <= nodes - dead);
+      attach(node, 5);
+    }
+    MessageId first = store();
+    for (int node = ONE; node < tries; node++) {
+      assertThat(claimOnce()).isEqualTo(Map.of(node, List.of(first)));
+      assertThat(others.get(first)).isNotEqualTo(Others.NO_OTHERS);
+      handOver(node, first, node + 1);
+    }
+    assertThat(claimOnce()).isEqualTo(Map.of(tries, List.of(first)));
+    assertThat(others).containsEntry(first, Others.NO_OTHERS);
+  }
+
+  @Test
+  void i14_a_second_handover_skips_the_first_node_even_if_it_is_named() {
+    fence(4, true);
+    MessageId first = store();
+    List.of(ONE, TWO, THREE).forEach(node -> attach(node, 5));
+    claimOnce();
+    handOver(ONE, first, TWO);
+    claimOnce();
+    handOver(TWO, first, ONE);
+    assertThat(claimOnce()).isEqualTo(Map.of(THREE, List.of(first)));
+  }
+
+  @Test
+  void i14_a_handover_skips_a_node_without_a_usable_source_even_if_it_is_named() {
+    MessageId first = store();
+    attach(ONE, 5);
+    claimOnce();
+    attach(TWO, 5);
+    unfit(ONE, first);
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+    attach(THREE, 5);
+    handOver(TWO, first, ONE);
+    assertThat(claimOnce()).isEqualTo(Map.of(THREE, List.of(first)));
+  }
+
+  @Test
+  void i14_a_node_that_got_no_answer_gets_the_delivery_only_if_others_have_no_room() {
+    fence(4, true);
+    MessageId first = store();
+    attach(ONE, 5);
+    claimOnce();
+    attach(TWO, 1);
+    handOver(ONE, first, TWO);
+    claimOnce();
+    unfit(TWO, first);
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+  }
+
+  @Test
+  void i14_a_borrower_may_hand_over_although_no_other_node_takes_claims() {
+    fence(4, true);
+    MessageId first = store();
+    attach(ONE, 5);
+    claimOnce();
+    attach(TWO, 5);
+    handOver(ONE, first, TWO);
+    attach(ONE, 0);
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+    assertThat(others).containsEntry(first, Others.OTHERS_LEFT);
+
+    unfit(TWO, first);
+    assertThat(claimOnce()).isEqualTo(Map.of(TWO, List.of(first)));
+    assertThat(others).as("other returns do not repeat").containsEntry(first, Others.NO_OTHERS);
+  }
+
+  @Test
+  void handovers_end_if_the_delivery_always_comes_back_to_the_same_node() {
+    MessageId first = store();
+    attach(ONE, 5);
+    claimOnce();
+    for (int handovers = 0; handovers < 3; handovers++) {
+      assertThat(others.get(first)).isNotEqualTo(Others.NO_OTHERS);
+      handOver(ONE, first, TWO);
+      assertThat(claimOnce()).isEqualTo(Map.of(ONE, List.of(first)));
+    }
     assertThat(others).containsEntry(first, Others.NO_OTHERS);
   }
 
@@ -497,6 +583,11 @@ class RedirectTest {
     private final Set<String> zones = new HashSet<>(Set.of("default"));
 
     @Override
+    public int liveCount() {
+      return mayClaim.size();
+    }
+
+    @Override
     public boolean takes(int node, String zone) {
       return zones.contains(zone);
     }
@@ -547,6 +638,29 @@ class RedirectTest {
     assertThat(reassignments.any()).isFalse();
     assertThat(reassignments.others(delivery, lane, ONE)).isEqualTo(Others.NO_OTHERS);
     assertThat(reassignments.queued(lane, delivery)).isFalse();
+  }
+
+  @Test
+  void i14_a_handover_back_to_the_first_node_waits_for_the_health_reports() {
+    AtomicLong now = new AtomicLong();
+    Two nodes = new Two();
+    Lane lane = new Lane("default", "a.example");
+    nodes.room.add(lane);
+    Reassignments reassignments = new Reassignments(nodes, now::get);
+    DeliveryId delivery = new DeliveryId(new MessageId(1, 0), 1);
+    List<Integer> claimants = new ArrayList<>();
+    for (int node : List.of(ONE, TWO)) {
+      reassignments.announceHandover(delivery, node == ONE ? TWO : ONE);
+      reassignments.unclaimed(delivery, node);
+      assertThat(reassignments.queued(lane, delivery)).isTrue();
+      reassignments.assign(_ -> false, one -> claimants.add(one.node()));
+    }
+    assertThat(claimants).containsExactly(TWO);
+    now.set(1_000_000_000L);
+    assertThat(reassignments.takeExpired()).isEmpty();
+    now.set(2_000_000_000L);
+    assertThat(reassignments.takeExpired()).hasSize(1);
+    assertThat(reassignments.any()).isFalse();
   }
 
   @Test

@@ -35,20 +35,22 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * One of three nodes cannot reach the receivers or its name server. The settings are the defaults,
- * so a deferred delivery would not arrive before the test ends.
+ * Some nodes cannot reach the receivers or their name server. The settings are the defaults, so a
+ * deferred delivery would not arrive before the test ends.
  */
 @InTier(Tier.SICK_NODES)
 @Needs(Prerequisite.NETWORK_NAMESPACES)
 @RunsAlone
 class BlockedNodeTest {
-  private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final int MESSAGES = 12;
   private static final String HANDOVER = "; another node tries";
 
@@ -56,6 +58,7 @@ class BlockedNodeTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final CleanupStack cleanupStack = new CleanupStack();
+  private List<String> nodes;
   private NodeNetwork network;
   private RecordingSink sink;
   private FakeDnsServer dns;
@@ -66,16 +69,16 @@ class BlockedNodeTest {
     void inject(String node) throws IOException;
   }
 
-  @BeforeEach
-  void start() throws Exception {
-    network = NodeNetwork.create(NODES);
+  private void start(int count) throws Exception {
+    nodes = IntStream.rangeClosed(1, count).mapToObj(number -> "n" + number).toList();
+    network = NodeNetwork.create(nodes);
     cleanupStack.push(network::close);
     sink = RecordingSink.on(network.address(), SinkScript.OBEDIENT);
     cleanupStack.push(sink::close);
     dns = FakeDnsServer.on(network.address());
     cleanupStack.push(dns::close);
     Map<String, NodeEnvironment> environments = new HashMap<>();
-    for (String node : NODES) {
+    for (String node : nodes) {
       environments.put(
           node,
           NodeEnvironment.DEFAULT.withNetwork(
@@ -83,7 +86,7 @@ class BlockedNodeTest {
     }
     cluster =
         LocalCluster.create(
-            LocalCluster.Options.of(NODES.size(), sink.port())
+            LocalCluster.Options.of(nodes.size(), sink.port())
                 .withEnvironments(environments)
                 .withSettings(
                     "log: { messages: true }\ndns: { servers: [\"%s:%d\"] }\n"
@@ -97,6 +100,15 @@ class BlockedNodeTest {
 
   private void applyZone(int connections) throws Exception {
     apply("zones: { default: { port: %d, connections: %d } }".formatted(sink.port(), connections));
+  }
+
+  private void applyZoneOfThreeNodes(int connections) throws Exception {
+    apply(
+        """
+        zones:
+          default: { port: %d, connections: %d, pool: [{ node: n1 }, { node: n2 }, { node: n3 }] }
+        """
+            .formatted(sink.port(), connections));
   }
 
   private void apply(String document) throws Exception {
@@ -115,6 +127,7 @@ class BlockedNodeTest {
 
   @Test
   void i14_other_nodes_deliver_while_one_reaches_no_receiver_or_no_name_server() throws Exception {
+    start(3);
     applyZone(50);
     survive("rejected port", "no-connections", node -> network.rejectOutgoing(node, sink.port()));
     survive("dropped port", "no-connections", node -> network.dropOutgoing(node, sink.port()));
@@ -125,6 +138,7 @@ class BlockedNodeTest {
 
   @Test
   void i14_a_blocked_node_lends_the_only_connection_of_a_zone() throws Exception {
+    start(3);
     applyZone(1);
     survive("rejected port", "no-connections", node -> network.rejectOutgoing(node, sink.port()));
     survive("dropped port", "no-connections", node -> network.dropOutgoing(node, sink.port()));
@@ -134,9 +148,10 @@ class BlockedNodeTest {
 
   @Test
   void i14_lent_connections_return_if_the_spare_nodes_are_blocked() throws Exception {
+    start(3);
     applyZone(1);
     String holder = senderOf(deliver(1).getFirst());
-    for (String node : NODES) {
+    for (String node : nodes) {
       if (!node.equals(holder)) {
         network.rejectOutgoing(node, sink.port());
       }
@@ -163,9 +178,10 @@ class BlockedNodeTest {
 
   @Test
   void i14_a_blocked_spare_node_does_not_keep_mail_from_the_other_one() throws Exception {
+    start(3);
     applyZone(1);
     String holder = senderOf(deliver(1).getFirst());
-    List<String> spare = NODES.stream().filter(node -> !node.equals(holder)).toList();
+    List<String> spare = nodes.stream().filter(node -> !node.equals(holder)).toList();
     network.rejectOutgoing(holder, sink.port());
     network.rejectOutgoing(spare.getFirst(), sink.port());
     String domain = "first.example";
@@ -191,6 +207,68 @@ class BlockedNodeTest {
     Await.until(
         TIMEOUT, "the first node is sick", () -> faults().contains(holder + " no-connections"));
     assertThat(deliver(MESSAGES)).extracting(this::senderOf).containsOnly(spare.getLast());
+  }
+
+  /** Half of the first handovers go to the other blocked node, whose fault is not yet known. */
+  @ParameterizedTest
+  @ValueSource(strings = {"rejected port", "dropped port", "rejected DNS", "dropped DNS"})
+  void i14_mail_leaves_while_two_of_five_nodes_are_blocked(String fault) throws Exception {
+    start(5);
+    applyZoneOfThreeNodes(50);
+    deliver(MESSAGES);
+    int port = fault.endsWith("DNS") ? dns.port() : sink.port();
+    for (String node : List.of("n2", "n3")) {
+      if (fault.startsWith("dropped")) {
+        network.dropOutgoing(node, port);
+      } else {
+        network.rejectOutgoing(node, port);
+      }
+    }
+    long startNanos = System.nanoTime();
+
+    List<String> sent = deliver(2 * MESSAGES);
+
+    assertInTime(fault + " on two nodes", fault.startsWith("dropped") ? 90 : 30, startNanos);
+    assertThat(sent).allSatisfy(domain -> assertThat(sink.arrived(domain)).isOne());
+  }
+
+  /** The first loan goes to the blocked spare node in every second run, on average. */
+  @RepeatedTest(2)
+  void i14_a_blocked_borrower_passes_the_only_connection_on_among_five_nodes() throws Exception {
+    start(5);
+    applyZoneOfThreeNodes(1);
+    String holder = senderOf(deliver(1).getFirst());
+    List<String> spare = nodes.stream().limit(3).filter(node -> !node.equals(holder)).toList();
+    network.rejectOutgoing(holder, sink.port());
+    network.rejectOutgoing(spare.getFirst(), sink.port());
+    long startNanos = System.nanoTime();
+
+    assertThat(deliver(1)).extracting(this::senderOf).containsOnly(spare.getLast());
+
+    assertInTime("blocked borrower", 30, startNanos);
+  }
+
+  @Test
+  void i14_a_spare_node_delivers_if_both_nodes_with_connections_are_blocked() throws Exception {
+    start(5);
+    applyZoneOfThreeNodes(2);
+    Await.until(TIMEOUT, "two nodes have connections", () -> servers().size() == 2);
+    deliver(2);
+    for (String node : servers()) {
+      network.rejectOutgoing(node, sink.port());
+    }
+    long startNanos = System.nanoTime();
+
+    deliver(1);
+
+    assertInTime("two blocked nodes with connections", 30, startNanos);
+  }
+
+  private void assertInTime(String fault, int secondsMax, long startNanos) {
+    Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
+    print(fault, "mail has arrived with " + logLines(HANDOVER) + " handovers", startNanos);
+    assertThat(waited).isLessThan(Duration.ofSeconds(secondsMax));
+    assertThat(logLines(" deferred ")).isZero();
   }
 
   private void retry(String id) {
@@ -223,6 +301,7 @@ class BlockedNodeTest {
   @Test
   void i14_the_only_node_of_a_zone_is_reported_if_other_zones_reach_its_receiver()
       throws Exception {
+    start(3);
     apply(
         """
         zones:
@@ -250,7 +329,7 @@ class BlockedNodeTest {
 
   private void blameReceiverThatNoNodeReaches() throws Exception {
     dns.mx("down.example", 10, "mx.down.example").address("mx.down.example", network.address());
-    for (String node : NODES) {
+    for (String node : nodes) {
       network.rejectOutgoing(node, sink.port());
     }
     long startNanos = System.nanoTime();
@@ -283,7 +362,7 @@ class BlockedNodeTest {
 
   private long logLines(String text) {
     long count = 0;
-    for (String node : NODES) {
+    for (String node : nodes) {
       try (Stream<String> lines = Files.lines(cluster.node(node).errorLog())) {
         count += lines.filter(line -> line.contains(text)).count();
       } catch (IOException e) {
@@ -345,7 +424,7 @@ class BlockedNodeTest {
 
   private String senderOf(String domain) {
     String source = sink.arrivals(domain).getFirst().source();
-    return NODES.stream()
+    return nodes.stream()
         .filter(node -> network.address(node).equals(source))
         .findFirst()
         .orElseThrow();

@@ -31,15 +31,18 @@ import java.util.stream.Collectors;
  * until the other node has room; then any node can claim it. A claim carries {@link Others}, which
  * indicates whether other nodes are left for the delivery. A request for a particular source counts
  * once in an attempt. A node that cannot send the delivery does not get it again while another node
- * has not tried. So the attempt ends at the last node at the latest, by a transmission or a
- * deferral. A new leader does not know earlier returns, so a node may have to return a delivery
- * again.
+ * with connections has not tried. So the attempt ends at the last node at the latest, by a
+ * transmission or a deferral. A new leader does not know earlier returns, so a node may have to
+ * return a delivery again.
  *
  * <p>The lanes that wait for one node and domain take turns (I15). {@link LaneRotation#isOwedTurn}
  * keeps them from delaying other mail.
  *
- * <p>A node that gets no answer from the receiver <em>hands the delivery over</em> to one other
- * node. That node cannot pass it on, so a receiver that is down is not tried by every node.
+ * <p>A node that gets no answer from the receiver <em>hands the delivery over</em> to another node.
+ * Handovers end when a majority of the live nodes has tried. So they get past a minority of blocked
+ * nodes (I14), and a receiver that is down is not tried by every node. If all nodes with
+ * connections have failed, one of them gets the delivery again after a pause. By then, that node
+ * knows the other failures from the health reports, and names a spare node.
  *
  * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, and by node, domain and lane. The
  * whole queue is checked once a second, otherwise only its head. One plan checks only a few lanes
@@ -70,13 +73,21 @@ public final class Reassignments {
   /** Time after a handover within which a spare node gets the lent connections. */
   private static final long LOAN_START_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Interval of the search for handovers to nodes without connections. */
+  /** Pause before a node that got no answer tries again: two intervals of the health reports. */
+  private static final long REPEAT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /**
+   * Interval of the search for handovers whose pause has ended, or whose node has no connections.
+   */
   private static final long LOAN_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** State of the nodes. */
   public interface Nodes {
     /** Returns whether a node can get claims. */
     boolean mayClaim(int node);
+
+    /** Returns the number of nodes with a lease, whichever zones they serve. */
+    int liveCount();
 
     /** Returns whether a node serves a zone, with or without room. */
     boolean takes(int node, String zone);
@@ -97,6 +108,8 @@ public final class Reassignments {
    * @param source source of that node from which the delivery must be sent; empty if any source
    *     will do
    * @param handedOverBy node that got no answer from the receiver; empty for other reasons
+   * @param isPaused whether {@code node} has got no answer either, so that the delivery returns to
+   *     its lane after a pause
    */
   public record Reassignment(
       DeliveryId delivery,
@@ -104,6 +117,7 @@ public final class Reassignments {
       int node,
       Optional<String> source,
       OptionalInt handedOverBy,
+      boolean isPaused,
       long untilNanos) {}
 
   /** Reason for which a node returned a delivery that is about to be queued. */
@@ -120,7 +134,12 @@ public final class Reassignments {
     /** Nodes that cannot send the delivery, or had no room in time. */
     private final Set<Integer> unfit = new HashSet<>(2);
 
+    /** Nodes that got no answer from the receiver; one entry for each handover. */
+    private final List<Integer> unanswered = new ArrayList<>(0);
+
+    /** Node of the latest return; empty unless that return was a handover. */
     private OptionalInt handedOverBy = OptionalInt.empty();
+
     private boolean last;
   }
 
@@ -217,10 +236,9 @@ public final class Reassignments {
     if (request.cause() != Cause.SOURCE) {
       attempt.unfit.add(node);
     }
-    if (request.cause() == Cause.NO_ANSWER) {
-      attempt.handedOverBy = OptionalInt.of(node);
-      attempt.last = true;
-    }
+    attempt.handedOverBy =
+        request.cause() == Cause.NO_ANSWER ? OptionalInt.of(node) : OptionalInt.empty();
+    attempt.handedOverBy.ifPresent(attempt.unanswered::add);
     if (attempts.size() > ATTEMPTS_MAX) {
       attempts.pollFirstEntry();
     }
@@ -254,27 +272,34 @@ public final class Reassignments {
             node.getAsInt(),
             request.source(),
             attempt.handedOverBy,
+            attempt.unanswered.contains(node.getAsInt()),
             nanoClock.getAsLong() + WAIT_NANOS);
     attempt.handedOverBy.ifPresent(from -> countHandover(from, lane, 1));
     waiting.put(delivery, reassignment);
-    byNode
-        .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
-        .computeIfAbsent(LimitScope.ofDomain(lane), _ -> new DomainQueue())
-        .add(reassignment);
+    if (!reassignment.isPaused()) {
+      byNode
+          .computeIfAbsent(reassignment.node(), key -> new LinkedHashMap<>())
+          .computeIfAbsent(LimitScope.ofDomain(lane), _ -> new DomainQueue())
+          .add(reassignment);
+    }
     any = true;
     return true;
   }
 
   private OptionalInt nextNode(Request request, Attempt attempt, Lane lane) {
     OptionalInt named = request.node();
-    if (named.isPresent()
-        && nodes.mayClaim(named.getAsInt())
-        && !nodes.isPassedOver(named.getAsInt(), lane)) {
+    boolean isAvailable =
+        named.isPresent()
+            && nodes.mayClaim(named.getAsInt())
+            && !nodes.isPassedOver(named.getAsInt(), lane);
+    if (request.cause() == Cause.SOURCE) {
+      return isAvailable ? named : OptionalInt.empty();
+    }
+    if (isAvailable && !attempt.unfit.contains(named.getAsInt())) {
       return named;
     }
-    return request.cause() == Cause.SOURCE
-        ? OptionalInt.empty()
-        : nodes.otherNode(lane, attempt.unfit);
+    OptionalInt other = nodes.otherNode(lane, attempt.unfit);
+    return other.isEmpty() && isAvailable ? named : other;
   }
 
   private void countHandover(int from, Lane lane, int change) {
@@ -294,10 +319,10 @@ public final class Reassignments {
                 Origin::node, Collectors.mapping(Origin::zone, Collectors.toSet())));
   }
 
-  /** Returns the node that has handed a delivery over in the present attempt, if any. */
-  public OptionalInt handedOverBy(DeliveryId delivery) {
+  /** Returns the nodes that have handed a delivery over in the present attempt. */
+  public Set<Integer> unanswered(DeliveryId delivery) {
     Attempt attempt = attempts.get(delivery);
-    return attempt == null ? OptionalInt.empty() : attempt.handedOverBy;
+    return attempt == null ? Set.of() : Set.copyOf(attempt.unanswered);
   }
 
   /** Returns whether other nodes are left for a delivery that a node has claimed. */
@@ -306,12 +331,30 @@ public final class Reassignments {
     if (attempt == null) {
       return Others.ALL_OTHERS;
     }
-    if (attempt.last) {
+    if (attempt.last || endsHandovers(attempt, node)) {
       return Others.NO_OTHERS;
+    }
+    if (attempt.handedOverBy.isPresent()) {
+      // Only the node knows whether a spare node is left, because spare nodes take no claims.
+      return Others.OTHERS_LEFT;
     }
     Set<Integer> excluded = new HashSet<>(attempt.unfit);
     excluded.add(node);
     return nodes.otherNode(lane, excluded).isPresent() ? Others.OTHERS_LEFT : Others.NO_OTHERS;
+  }
+
+  /**
+   * Returns whether a node completes the majority of nodes that have tried. A delivery can come
+   * back to the same node, for example after a loan, so the number of handovers has a limit, too.
+   */
+  private boolean endsHandovers(Attempt attempt, int node) {
+    if (attempt.unanswered.isEmpty()) {
+      return false;
+    }
+    Set<Integer> tried = new HashSet<>(attempt.unanswered);
+    tried.add(node);
+    int live = nodes.liveCount();
+    return tried.size() > live / 2 || attempt.unanswered.size() >= live;
   }
 
   public boolean contains(DeliveryId delivery) {
@@ -405,7 +448,8 @@ public final class Reassignments {
 
   /**
    * Removes and returns deliveries that waited for two minutes, or whose node cannot get claims any
-   * more. That includes handovers to a node that has no connections, because a loan has ended.
+   * more. That includes handovers to a node that has no connections, because a loan has ended, and
+   * handovers whose pause is over.
    */
   public Collection<Reassignment> takeExpired() {
     long now = nanoClock.getAsLong();
@@ -441,6 +485,9 @@ public final class Reassignments {
 
   private boolean isStranded(Reassignment one, long now) {
     long waitedNanos = now - (one.untilNanos() - WAIT_NANOS);
+    if (one.isPaused()) {
+      return waitedNanos >= REPEAT_PAUSE_NANOS;
+    }
     return one.handedOverBy().isPresent()
         && waitedNanos >= LOAN_START_NANOS
         && !nodes.takes(one.node(), one.lane().zone());
