@@ -132,12 +132,12 @@ class WebhookTest {
         .map(id -> new Position(id[1], Long.parseLong(id[2]), Integer.parseInt(id[3])));
   }
 
-  private static Set<String> eventsSince(NodeProcess node, long millis) {
+  private static Set<String> eventsSince(NodeProcess node, long millis, String... types) {
     Set<String> ids = new HashSet<>();
     try (AdminClient client = node.adminClient()) {
       client.stream(
           WebhooksGrpc.getReadEventsMethod(),
-          ReadEventsRequest.newBuilder().setFromMillis(millis).build(),
+          ReadEventsRequest.newBuilder().setFromMillis(millis).addAllTypes(List.of(types)).build(),
           event -> ids.add(event.getId()));
     } catch (UnreachableException | AdminRefusedException e) {
       throw new AssertionError(e);
@@ -162,7 +162,11 @@ class WebhookTest {
       long begin = System.currentTimeMillis();
       submit(other, messages);
       Await.until(ClusterRun.TIMEOUT, "the leader is dead", () -> !leader.isRunning());
-      run.cluster.awaitDrained(ClusterRun.TIMEOUT);
+      // The node reads its own replica, which can be behind the third node until there is a leader.
+      Await.until(
+          ClusterRun.TIMEOUT,
+          "the node has the events of all deliveries",
+          () -> eventsSince(other, begin, "delivered").size() >= messages * RECIPIENTS);
       Set<String> all = eventsSince(other, begin);
       assertThat(all).hasSizeGreaterThanOrEqualTo(expected);
       Await.until(
