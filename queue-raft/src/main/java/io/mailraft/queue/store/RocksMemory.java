@@ -11,8 +11,10 @@ import org.rocksdb.WriteBufferManager;
  * Native memory that all databases of a node share: one block cache, and one budget for write
  * buffers. The write buffers are charged to the cache, so that both together stay within one limit.
  *
- * <p>Write buffers may use half of the limit. They are more useful than the cache: a message that
- * is delivered before its write buffer is flushed needs no file access.
+ * <p>Write buffers are more useful than the cache: a message that is delivered before its write
+ * buffer is flushed needs no file access. The active ones use a quarter of the limit ({@link
+ * FlushPolicy}), and those that are being flushed usually as much. If the disk falls behind, they
+ * grow. At three quarters, RocksDB flushes after each write, which soon stops the writes.
  */
 public final class RocksMemory implements AutoCloseable {
   /** Minimum budget for databases. */
@@ -38,7 +40,8 @@ public final class RocksMemory implements AutoCloseable {
 
   private final Cache cache;
   private final WriteBufferManager buffers;
-  private final long bufferBytes;
+  private final long activeBufferBytes;
+  private final FlushPolicy flushPolicy;
   private boolean closed;
 
   /**
@@ -55,9 +58,10 @@ public final class RocksMemory implements AutoCloseable {
     Env env = Env.getDefault();
     env.setBackgroundThreads(FLUSH_THREADS, Priority.HIGH);
     env.setBackgroundThreads(COMPACTION_THREADS, Priority.LOW);
-    bufferBytes = bytes / 2;
+    activeBufferBytes = bytes / 4;
+    flushPolicy = new FlushPolicy(activeBufferBytes);
     cache = new LRUCache(bytes, SHARDS_AUTOMATIC, false, METADATA_RATIO);
-    buffers = new WriteBufferManager(bufferBytes, cache);
+    buffers = new WriteBufferManager(3 * activeBufferBytes, cache);
   }
 
   Cache cache() {
@@ -68,8 +72,12 @@ public final class RocksMemory implements AutoCloseable {
     return buffers;
   }
 
-  long bufferBytes() {
-    return bufferBytes;
+  FlushPolicy flushPolicy() {
+    return flushPolicy;
+  }
+
+  long activeBufferBytes() {
+    return activeBufferBytes;
   }
 
   /**

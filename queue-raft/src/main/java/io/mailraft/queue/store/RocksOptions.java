@@ -107,7 +107,7 @@ final class RocksOptions implements AutoCloseable {
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
                 DELETIONS_WINDOW, DELETIONS_MAX, DELETIONS_RATIO));
     long writeBufferBytes =
-        Math.clamp(memory.bufferBytes() / 2, WRITE_BUFFER_BYTES_MIN, WRITE_BUFFER_BYTES_MAX);
+        Math.clamp(memory.activeBufferBytes(), WRITE_BUFFER_BYTES_MIN, WRITE_BUFFER_BYTES_MAX);
     families.add(
         new ColumnFamilyDescriptor(
             RocksDB.DEFAULT_COLUMN_FAMILY, family(format, List.of(), writeBufferBytes)));
@@ -144,6 +144,11 @@ final class RocksOptions implements AutoCloseable {
    */
   List<ColumnFamilyDescriptor> families() {
     return families;
+  }
+
+  /** Returns the settings of the column family with the applied position. */
+  ColumnFamilyOptions positionFamily() {
+    return families.getFirst().getOptions();
   }
 
   /** Returns the tables of a database that are not among the known ones; none if it is new. */

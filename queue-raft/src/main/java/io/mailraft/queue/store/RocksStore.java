@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -45,6 +47,9 @@ public final class RocksStore implements Store {
   private static final int BLOB_HEADER_BYTES = 30;
   private static final int BLOB_FOOTER_BYTES = 32;
 
+  /** Approximate memory of a row in a memtable, in addition to its key and value. */
+  private static final long ROW_OVERHEAD_BYTES = 32;
+
   private final Path directory;
   private final Consumer<Throwable> onError;
   private final RocksOptions options;
@@ -52,6 +57,9 @@ public final class RocksStore implements Store {
   private final List<ColumnFamilyHandle> handles;
   private final Map<String, ColumnFamilyHandle> tables = new HashMap<>();
   private final WriteOptions withoutWal = new WriteOptions().setDisableWAL(true);
+  private final FlushOptions inBackground =
+      new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true);
+  private final FlushPolicy.Share bufferShare;
   private final ReadOptions latestOptions = new ReadOptions();
   private final WriteBatch writes = new WriteBatch();
   private final TombstoneCompactor tombstoneCompactor;
@@ -66,12 +74,14 @@ public final class RocksStore implements Store {
       Path directory,
       Consumer<Throwable> onError,
       RocksOptions options,
+      FlushPolicy flushPolicy,
       RocksDB database,
       List<Table> tables,
       List<ColumnFamilyHandle> handles) {
     this.directory = directory;
     this.onError = onError;
     this.options = options;
+    this.bufferShare = flushPolicy.new Share();
     this.database = database;
     this.handles = handles;
     for (int i = 0; i < tables.size(); i++) {
@@ -131,7 +141,9 @@ public final class RocksStore implements Store {
       List<ColumnFamilyHandle> handles = new ArrayList<>();
       RocksDB database =
           RocksDB.open(options.database(), directory.toString(), options.families(), handles);
-      RocksStore store = new RocksStore(directory, onError, options, database, tables, handles);
+      RocksStore store =
+          new RocksStore(
+              directory, onError, options, memory.flushPolicy(), database, tables, handles);
       try {
         if (!toleratesDamage) {
           store.checkFiles();
@@ -268,10 +280,35 @@ public final class RocksStore implements Store {
       writes.put(handles.getFirst(), POSITION_KEY, position.toBytes());
       database.write(withoutWal, writes);
       applied = position;
+      startFlushIfDue();
     } catch (RocksDBException e) {
       throw translateError("cannot be written", e);
     } finally {
       closeLock.readLock().unlock();
+    }
+  }
+
+  /** Starts no flush while one runs, so that a slow disk gets fewer and larger ones. */
+  private void startFlushIfDue() throws RocksDBException {
+    // Each commit writes the position once, so its column family shows each flush.
+    ColumnFamilyHandle positions = handles.getFirst();
+    if (database.getLongProperty(positions, "rocksdb.num-entries-active-mem-table") <= 1) {
+      bufferShare.clear();
+    }
+    // RocksDB counts whole blocks, which makes many nearly empty tables look large.
+    bufferShare.add(writes.getDataSize() + writes.count() * ROW_OVERHEAD_BYTES);
+    if (!bufferShare.isFlushDue()
+        || database.getLongProperty(positions, "rocksdb.num-immutable-mem-table") > 0) {
+      return;
+    }
+    try {
+      database.flush(inBackground, handles);
+      bufferShare.clear();
+    } catch (RocksDBException e) {
+      // RocksDB refuses while it has stopped the writes. The next commit tries again.
+      if (e.getStatus() == null || e.getStatus().getCode() != Status.Code.TryAgain) {
+        throw e;
+      }
     }
   }
 
@@ -320,12 +357,8 @@ public final class RocksStore implements Store {
 
   /** Writes the memtables to disk. Commits are possible meanwhile. */
   public void flush() {
-    runMaintenance("cannot be written", this::flushAll);
-  }
-
-  private void flushAll() throws RocksDBException {
     try (FlushOptions flush = new FlushOptions().setWaitForFlush(true)) {
-      database.flush(flush, handles);
+      runMaintenance("cannot be written", () -> database.flush(flush, handles));
     }
   }
 
@@ -369,19 +402,18 @@ public final class RocksStore implements Store {
     closeLock.readLock().lock();
     try {
       checkOpen();
-      AppliedPosition position = applied;
-      flushAll();
       try (Checkpoint checkpoint = Checkpoint.create(database)) {
-        // RocksDB creates the copy under another name, syncs and renames it. After an error it
-        // deletes the copy.
+        // RocksDB flushes, creates the copy under another name, syncs and renames it. After an
+        // error it deletes the copy.
         checkpoint.createCheckpoint(target.toString());
       }
-      return position;
+      // The copy has the state of the last atomic flush, so only the copy knows its position.
+      try (Options reading = new Options(options.database(), options.positionFamily());
+          RocksDB copy = RocksDB.openReadOnly(reading, target.toString())) {
+        return position(copy.get(POSITION_KEY));
+      }
     } catch (RocksDBException e) {
-      throw new StoreException(
-          "cannot copy database %s to %s: %s; check free space and the disk"
-              .formatted(directory, target, e.getMessage()),
-          e);
+      throw RocksErrors.of(directory, "cannot be copied to " + target, e);
     } finally {
       closeLock.readLock().unlock();
     }
@@ -405,6 +437,8 @@ public final class RocksStore implements Store {
       writes.close();
       latestOptions.close();
       withoutWal.close();
+      inBackground.close();
+      bufferShare.close();
       tombstoneCompactor.close();
       handles.forEach(ColumnFamilyHandle::close);
       database.close();
@@ -472,12 +506,17 @@ public final class RocksStore implements Store {
 
   private AppliedPosition position(ReadOptions readOptions) {
     try {
-      byte[] value = database.get(handles.getFirst(), readOptions, POSITION_KEY);
+      return position(database.get(handles.getFirst(), readOptions, POSITION_KEY));
+    } catch (RocksDBException e) {
+      throw translateError("cannot be read (applied position)", e);
+    }
+  }
+
+  private AppliedPosition position(byte @Nullable [] value) {
+    try {
       return value == null ? AppliedPosition.START : AppliedPosition.of(value);
     } catch (IllegalArgumentException e) {
       throw new StoreException("database " + directory + " has " + e.getMessage(), e);
-    } catch (RocksDBException e) {
-      throw translateError("cannot be read (applied position)", e);
     }
   }
 

@@ -31,11 +31,11 @@ public interface Store extends ReadView, AutoCloseable {
 
   /**
    * Flushes the database and creates a directory with a copy of its state. The copy uses hard links
-   * if possible.
+   * if possible. Commits are possible meanwhile.
    *
    * @param directory must not exist; its parent must
-   * @return position of the copy
-   * @throws StoreException if the copy fails; the directory does not exist then
+   * @return position of the copy, which is at least the position at the start of the call
+   * @throws StoreException if the copy fails or cannot be read
    */
   AppliedPosition checkpoint(Path directory);
 

@@ -174,11 +174,13 @@ public class SnapshotsTest {
       assertThat(group.resolve("db.old")).doesNotExist();
 
       // A local snapshot in progress, one without files, and an incomplete transfer.
-      Files.createDirectories(group.resolve("sm").resolve("making"));
+      Files.createDirectories(group.resolve("sm.next"));
+      Files.createDirectories(group.resolve("sm.next.tmp"));
       Files.createDirectories(group.resolve("sm").resolve("9_999999"));
       Files.createDirectories(group.resolve("tmp").resolve("snapshot-x").resolve("9_999999"));
       restartAndCompare(cluster, expected);
       assertThat(group.resolve("sm").resolve("9_999999")).doesNotExist();
+      assertThat(group.resolve("sm.next.tmp")).doesNotExist();
 
       // Ratis had moved the old snapshots away, and not yet moved the received one into place.
       Files.move(group.resolve("sm"), group.resolve("sm.tmp-then"));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.store.Table.Removal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,6 +25,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -85,6 +87,82 @@ class RocksStoreTest extends StoreContract {
           BLOBS, bytes("b"), bytes("c"), (key, value) -> bodies.add(new String(key, UTF_8)));
       assertThat(bodies).hasSize((int) Math.max(0, index));
       assertThat(index).as("write buffers of 4 MiB were flushed meanwhile").isGreaterThan(0);
+    }
+  }
+
+  @Test
+  void a_nearly_empty_database_is_not_flushed_for_the_write_buffers_of_another() throws Exception {
+    Path large = directory.resolve("large");
+    try (Store other = open(large)) {
+      // Nearly half of the memory, but less than one table may use.
+      byte[] body = new byte[2_600_000];
+      Batch batch = other.begin();
+      TABLES.forEach(table -> batch.put(table, bytes("k"), body));
+      other.commit(batch, new AppliedPosition(1, 1, 0));
+
+      for (int i = 0; i < 10; i++) {
+        put(ANY, "k", "value " + i);
+      }
+
+      assertThat(directory.resolve("store")).isDirectoryNotContaining("glob:**.sst");
+      TestCluster.await("a flush", () -> ((RocksStore) other).memory().memtableBytes() < 1 << 20);
+    }
+  }
+
+  @Test
+  void rows_that_were_flushed_do_not_count_towards_the_next_flush() throws Exception {
+    RocksStore store = (RocksStore) store();
+    for (int round = 0; round < 2; round++) {
+      store.flush();
+      Batch batch = store.begin();
+      batch.put(BLOBS, bytes("b" + round), new byte[2_600_000]);
+      commit(batch);
+    }
+    put(ANY, "k", "1");
+    store.flush();
+
+    try (Stream<Path> files = Files.list(directory.resolve("store"))) {
+      assertThat(files.filter(file -> file.toString().endsWith(".sst")))
+          .as("files of the position and of the written tables, for two flushes")
+          .hasSize(2 + 3);
+    }
+  }
+
+  @Test
+  void i8_a_checkpoint_during_commits_has_exactly_the_returned_position() throws Exception {
+    AtomicBoolean stop = new AtomicBoolean();
+    try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+      Future<?> writer =
+          executor.submit(() -> {
+            while (!stop.get()) {
+              long index = Math.max(0, store().applied().index()) + 1;
+              Batch batch = store().begin();
+              batch.put(ANY, bytes("count"), bytes(Long.toString(index)));
+              batch.put(ONCE, bytes("row" + index), bytes("v"));
+              batch.delete(ONCE, bytes("row" + (index - 1)));
+              store().commit(batch, new AppliedPosition(1, index, 0));
+            }
+          });
+      try {
+        TestCluster.await("a commit", () -> store().applied().index() > 0);
+        for (int round = 0; round < 20; round++) {
+          Path copy = directory.resolve("copy" + round);
+          long before = store().applied().index();
+
+          AppliedPosition at = store().checkpoint(copy);
+
+          assertThat(at.index()).isGreaterThanOrEqualTo(before);
+          assertThat(copy).isDirectoryNotContaining("glob:**/{LOG,LOCK}");
+          try (Store opened = open(copy)) {
+            assertThat(opened.applied()).isEqualTo(at);
+            assertThat(rows(opened, ANY)).containsExactly("count=" + at.index());
+            assertThat(rows(opened, ONCE)).containsExactly("row" + at.index() + "=v");
+          }
+        }
+      } finally {
+        stop.set(true);
+      }
+      writer.get();
     }
   }
 

@@ -18,6 +18,7 @@ import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.NodeDisks;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
@@ -197,6 +198,39 @@ class SickDiskTest {
         run.deliveryLedger.awaitAllArrived(TIMEOUT);
       }
       run.settle();
+    }
+  }
+
+  @Test
+  @InTier(Tier.FAULT)
+  @Needs(Prerequisite.STRACE)
+  void mail_flows_while_a_snapshot_waits_for_the_disk() throws Exception {
+    try (ClusterRun run =
+        ClusterRun.start(
+            "slow-snapshot",
+            1,
+            SinkScript.OBEDIENT,
+            options -> options.withSettings("queue: { snapshotLogBytes: 1MiB }\n"))) {
+      NodeProcess node = run.leader();
+      // Only snapshots create hard links.
+      try (SyscallFault links = SyscallFault.slow(node.pid(), "linkat,link", Duration.ofHours(1))) {
+        while (links.calls().isEmpty()) {
+          run.accepted(node, TestMessage.of(71, messages++, 256 << 10, 1));
+        }
+        acceptOn(run, List.of(node));
+        run.deliveryLedger.awaitAllArrived(TIMEOUT);
+        assertThat(hasTakenSnapshot(node)).isFalse();
+      }
+      Await.until(TIMEOUT, "a snapshot", () -> hasTakenSnapshot(node));
+      run.settle();
+    }
+  }
+
+  private static boolean hasTakenSnapshot(NodeProcess node) {
+    try {
+      return Files.readString(node.errorLog()).contains("snapshot taken");
+    } catch (IOException e) {
+      throw new AssertionError(e);
     }
   }
 

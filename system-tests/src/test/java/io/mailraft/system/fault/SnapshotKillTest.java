@@ -98,8 +98,7 @@ class SnapshotKillTest {
     Path groups = data.resolve("raft");
     try (Stream<Path> all = Files.walk(groups)) {
       return all.map(groups::relativize)
-          .filter(path ->
-              path.toString().matches("[^/]+/(sm\\.tmp.*|db\\.next|db\\.old|sm/making|tmp/.+)"))
+          .filter(path -> path.toString().matches("[^/]+/(sm\\..*|db\\.next|db\\.old|tmp/.+)"))
           .toList();
     }
   }

@@ -18,7 +18,6 @@ import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.Store;
-import io.mailraft.queue.store.StoreException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -534,9 +533,9 @@ public final class GroupReplica
   }
 
   /**
-   * Starts a thread for a snapshot request. The flush takes time, in which entries are applied, and
-   * the request takes a lock of the server. A virtual thread would block its carrier during the
-   * flush.
+   * Starts a thread for a snapshot request. The copy of the database takes time, in which entries
+   * are applied, and the request takes a lock of the server. A virtual thread would block its
+   * carrier during the copy.
    */
   private void startSnapshot() {
     Thread.ofPlatform().daemon().name("snapshot-" + name).start(this::requestSnapshot);
@@ -558,13 +557,10 @@ public final class GroupReplica
       return;
     }
     try {
-      // This writes most of the data of the snapshot. While the snapshot itself is taken, nothing
-      // is applied.
-      machine.database().flush();
-    } catch (StoreException e) {
-      LOG.warn("snapshot failed group={} error=\"{}\"", name, e.getMessage());
-      machine.snapshots().requestDone();
-      return;
+      if (!machine.prepareSnapshot()) {
+        machine.snapshots().requestDone();
+        return;
+      }
     } catch (RuntimeException e) {
       LOG.error("snapshot failed with an internal error group={}", name, e);
       machine.snapshots().requestDone();
@@ -580,7 +576,10 @@ public final class GroupReplica
                 SNAPSHOT_TIMEOUT.toMillis(),
                 1));
     CompletableFuture<RaftClientReply> _ =
-        taken.whenComplete((_, _) -> machine.snapshots().requestDone());
+        taken.whenComplete((_, _) -> {
+          machine.getStateMachineStorage().discardPrepared();
+          machine.snapshots().requestDone();
+        });
   }
 
   @Override

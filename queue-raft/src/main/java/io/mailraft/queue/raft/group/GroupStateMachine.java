@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -224,7 +225,7 @@ public final class GroupStateMachine extends BaseStateMachine {
               + ", and there is no snapshot");
     }
     LOG.warn("snapshot missing, creating one from the database group={}", spec.name());
-    storage.take(opened.store(), TermIndex.valueOf(applied.term(), applied.index()));
+    storage.take(opened.store());
   }
 
   /** Returns the position of the newest snapshot; that before the first entry if there is none. */
@@ -321,29 +322,48 @@ public final class GroupStateMachine extends BaseStateMachine {
     appliedIndex.completeWaiters();
   }
 
+  /**
+   * Copies the database for the next {@link #takeSnapshot}, while entries are applied. An error
+   * stops the replica.
+   *
+   * @return whether there is a copy
+   */
+  boolean prepareSnapshot() {
+    database()
+        .keepOpenFor(store -> {
+          try {
+            storage.prepare(store);
+          } catch (IOException | StoreException e) {
+            onSnapshotError(e);
+          }
+        });
+    return storage.isPrepared();
+  }
+
+  /** Publishes the copy of {@link #prepareSnapshot}. Nothing is applied meanwhile. */
   @Override
   public long takeSnapshot() throws IOException {
     if (hasFailed()) {
       throw new IOException("group " + spec.name() + " has failed and takes no snapshots");
     }
-    TermIndex at = getLastAppliedTermIndex();
-    ReplicaDatabase current = database();
-    if (current.store().applied().index() > at.getIndex()) {
-      // After a restart, Ratis is still behind the database, so this index would be too low.
-      return RaftLog.INVALID_LOG_INDEX;
-    }
     try {
-      storage.take(current.store(), at);
-    } catch (IOException | StoreException e) {
-      // After a failed fsync, a later one can succeed although data is missing on disk. So the
-      // replica stops.
-      if (getLifeCycleState() == LifeCycle.State.RUNNING) {
-        fail(e);
-      }
-      throw new IOException(e);
+      // After a restart, the database can be ahead of Ratis, which accepts no such snapshot.
+      OptionalLong index = storage.publish(getLastAppliedTermIndex().getIndex());
+      index.ifPresent(_ -> snapshots.onTaken());
+      return index.orElse(RaftLog.INVALID_LOG_INDEX);
+    } catch (IOException e) {
+      onSnapshotError(e);
+      throw e;
     }
-    snapshots.reset();
-    return at.getIndex();
+  }
+
+  /** After a failed fsync, a later one can succeed although data is missing on disk. */
+  private void onSnapshotError(Exception error) {
+    if (getLifeCycleState() == LifeCycle.State.RUNNING) {
+      fail(error);
+    } else {
+      LOG.warn("snapshot failed group={} error=\"{}\"", spec.name(), error.getMessage());
+    }
   }
 
   @Override
@@ -430,6 +450,7 @@ public final class GroupStateMachine extends BaseStateMachine {
     if (opened != null) {
       opened.close();
     }
+    storage.discardPrepared();
     events.closed();
   }
 

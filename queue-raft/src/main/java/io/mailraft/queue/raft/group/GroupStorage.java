@@ -6,6 +6,7 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.ratis.IncomingSnapshots;
+import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Store;
 import io.mailraft.runtime.file.DurableFiles;
 import java.io.File;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -33,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Snapshots of one replica: directories {@code sm/<term>_<index>/}, each a copy of the database at
  * that index.
  *
- * <p>Crash safety: a local snapshot is created as {@code sm/making}, synced and renamed. So a
+ * <p>Crash safety: a local snapshot is created as {@code sm.next}, synced and renamed. So a
  * directory with a final name is complete. Ratis receives a snapshot of the leader in {@code tmp/}.
  * It then renames the old {@code sm}, and moves the new one into place, in two steps and without a
  * sync. {@link #syncReceived} syncs the files just before. A crash between the two steps leaves no
@@ -48,7 +50,6 @@ public final class GroupStorage implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(GroupStorage.class);
   private static final Pattern NAME = Pattern.compile("(\\d+)_(\\d+)");
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
-  private static final String TEMPORARY = "making";
 
   /** A snapshot whose files were requested within this time is not deleted. */
   private static final Duration READ_PAUSE_MAX = Duration.ofSeconds(60);
@@ -56,6 +57,9 @@ public final class GroupStorage implements StateMachineStorage {
   private @Nullable Path root;
   private final List<Snapshot> older = new ArrayList<>();
   private volatile @Nullable Snapshot latest;
+
+  /** Position of the complete copy in {@code sm.next}; null if there is none. */
+  private @Nullable TermIndex prepared;
 
   /** Snapshot on disk. It records when Ratis last read its list of files. */
   private static final class Snapshot extends FileListSnapshotInfo {
@@ -94,8 +98,8 @@ public final class GroupStorage implements StateMachineStorage {
     root = directory;
     Files.createDirectories(snapshots());
     for (Path leftover : DurableFiles.list(root())) {
-      if (leftover.getFileName().toString().startsWith("sm.tmp")) {
-        LOG.info("deleting files of an interrupted snapshot installation directory={}", leftover);
+      if (leftover.getFileName().toString().startsWith("sm.")) {
+        LOG.info("deleting files of an interrupted snapshot directory={}", leftover);
         DurableFiles.remove(leftover);
       }
     }
@@ -129,43 +133,82 @@ public final class GroupStorage implements StateMachineStorage {
     }
   }
 
+  /** Takes a snapshot of a database that nothing writes to, unless the newest is as recent. */
+  public void take(Store store) throws IOException {
+    prepare(store);
+    publish(Long.MAX_VALUE);
+  }
+
   /**
-   * Takes a snapshot.
-   *
-   * @param at last entry that the state contains
-   * @throws IOException if the snapshot could not be created; its files are deleted then
+   * Copies the database for {@link #publish}, unless the newest snapshot is as recent. Waits for a
+   * sync of each table, so the apply thread must not call it. The copy is outside of {@code sm},
+   * because Ratis can replace that directory at any time.
    */
-  public void take(Store store, TermIndex at) throws IOException {
-    Snapshot before = latest;
-    if (before != null && before.getTermIndex().equals(at)) {
+  synchronized void prepare(Store store) throws IOException {
+    discardPrepared();
+    if (store.applied().index() <= latestIndex()) {
       return;
     }
-    long startNanos = System.nanoTime();
-    Path temporary = snapshots().resolve(TEMPORARY);
-    DurableFiles.remove(temporary);
-    store.checkpoint(temporary);
+    DurableFiles.remove(next());
+    AppliedPosition at = store.checkpoint(next());
+    syncCopied(next());
+    prepared = TermIndex.valueOf(at.term(), at.index());
+  }
+
+  synchronized boolean isPrepared() {
+    return prepared != null;
+  }
+
+  /**
+   * Makes the prepared copy the newest snapshot. Waits for one sync. Does nothing if there is no
+   * copy, or a more recent snapshot was installed meanwhile.
+   *
+   * @param indexMax highest index that the snapshot may have
+   * @return index of the new snapshot; empty if there is none
+   */
+  synchronized OptionalLong publish(long indexMax) throws IOException {
+    TermIndex at = prepared;
+    if (at == null || at.getIndex() <= latestIndex() || at.getIndex() > indexMax) {
+      return OptionalLong.empty();
+    }
+    Snapshot before = latest;
     Path target = snapshots().resolve(at.getTerm() + "_" + at.getIndex());
-    syncCopied(temporary);
-    Files.move(temporary, target);
+    Files.move(next(), target);
+    prepared = null;
     // Ratis deletes log entries only after this method has returned. So a crash up to here leaves
     // the older snapshot and its log.
     DurableFiles.sync(snapshots());
     latest = read(target, at);
-    LOG.info(
-        "snapshot taken, apply was paused directory={} millis={}",
-        target,
-        (System.nanoTime() - startNanos) / 1_000_000);
+    LOG.info("snapshot taken directory={}", target);
     if (before != null) {
       synchronized (older) {
         older.add(before);
       }
     }
+    return OptionalLong.of(at.getIndex());
+  }
+
+  /** Deletes a prepared copy that was not published. */
+  synchronized void discardPrepared() {
+    if (prepared == null) {
+      return;
+    }
+    prepared = null;
+    try {
+      DurableFiles.remove(next());
+    } catch (IOException e) {
+      LOG.warn("cannot delete an unused snapshot directory={} error=\"{}\"", next(), e.toString());
+    }
+  }
+
+  private long latestIndex() {
+    Snapshot newest = latest;
+    return newest == null ? AppliedPosition.START.index() : newest.getIndex();
   }
 
   /**
    * Syncs the files that belong to the copy alone. Tables and blobs are hard links to files of the
-   * database, which synced them before it referred to them. To sync them again would extend the
-   * time in which nothing is applied.
+   * database, which synced them before it referred to them.
    */
   private static void syncCopied(Path copy) throws IOException {
     for (Path file : DurableFiles.list(copy)) {
@@ -297,6 +340,10 @@ public final class GroupStorage implements StateMachineStorage {
 
   private Path snapshots() {
     return root().resolve("sm");
+  }
+
+  private Path next() {
+    return root().resolve("sm.next");
   }
 
   private Path received() {

@@ -127,11 +127,16 @@ public final class ReplicaDatabase implements ReadView, AutoCloseable {
 
   /** Writes the memtables to disk, concurrently with the apply thread. */
   void flush() {
+    keepOpenFor(RocksStore::flush);
+  }
+
+  /** Runs a task if the database is open. Closing or replacing the database waits for its end. */
+  void keepOpenFor(Consumer<RocksStore> task) {
     replacementLock.readLock().lock();
     try {
       RocksStore current = store;
       if (current != null) {
-        current.flush();
+        task.accept(current);
       }
     } finally {
       replacementLock.readLock().unlock();

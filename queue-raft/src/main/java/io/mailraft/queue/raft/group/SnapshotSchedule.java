@@ -19,6 +19,7 @@ final class SnapshotSchedule {
   private final long intervalBytes;
   private final long entryBytesMin;
   private long loggedBytes;
+  private long bytesAtRequest;
   private long dueBytes;
   private boolean requested;
 
@@ -28,9 +29,17 @@ final class SnapshotSchedule {
     this.dueBytes = intervalBytes;
   }
 
-  /** Called after a snapshot was taken or installed. */
+  /** Called at the start, and after a snapshot was installed. */
   synchronized void reset() {
     loggedBytes = 0;
+    bytesAtRequest = 0;
+    dueBytes = intervalBytes;
+  }
+
+  /** Called after the requested snapshot was taken. It may lack all entries since the request. */
+  synchronized void onTaken() {
+    loggedBytes -= bytesAtRequest;
+    bytesAtRequest = 0;
     dueBytes = intervalBytes;
   }
 
@@ -54,9 +63,12 @@ final class SnapshotSchedule {
 
   /** Opens a request for a snapshot for another reason. Returns false if one is open already. */
   synchronized boolean tryRequest() {
-    boolean accepted = !requested;
+    if (requested) {
+      return false;
+    }
     requested = true;
-    return accepted;
+    bytesAtRequest = loggedBytes;
+    return true;
   }
 
   /**

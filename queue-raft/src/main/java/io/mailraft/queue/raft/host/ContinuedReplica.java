@@ -148,7 +148,7 @@ record ContinuedReplica(
     }
     GroupStorage snapshots = new GroupStorage();
     snapshots.init(root);
-    snapshots.take(database.store(), at);
+    snapshots.take(database.store());
     database.close();
     Path current = root.resolve("current");
     PrivateFiles.createDirectories(current);

@@ -40,6 +40,18 @@ class SnapshotScheduleTest {
   }
 
   @Test
+  void entries_that_are_applied_during_a_snapshot_count_for_the_next() {
+    log(80, true);
+    log(50, true);
+    schedule.onTaken();
+    schedule.requestDone();
+    log(29, true);
+    assertThat(asked).containsExactly(80L);
+    log(1, true);
+    assertThat(asked).containsExactly(80L, 80L);
+  }
+
+  @Test
   void many_small_entries_make_a_snapshot_due() {
     SnapshotSchedule large = new SnapshotSchedule(256L << 20);
     AtomicInteger requests = new AtomicInteger();
