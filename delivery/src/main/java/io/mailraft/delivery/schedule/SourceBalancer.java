@@ -95,7 +95,7 @@ final class SourceBalancer {
   void onSent(SiteSource from, long nowNanos) {
     if (pool.sources().size() > 1) {
       Site site = from.site();
-      pool.shares().count(receiver(site), from.source(), weights(site, nowNanos));
+      pool.shares().count(receiver(site), from.source(), weights(site, nowNanos), 0);
       for (SiteSource each : site.siteSources().values()) {
         if (each == from || !isPassedOver(each, nowNanos)) {
           each.awaitedUntilNanos = Optional.empty();

@@ -42,7 +42,7 @@ class SourcePoolTest {
                   pool.shares().owed(receiver.apply(i), weights).entrySet(),
                   Map.Entry.comparingByValue())
               .getKey();
-      pool.shares().count(receiver.apply(i), next, weights);
+      pool.shares().count(receiver.apply(i), next, weights, 0);
       sent.merge(next.text(), 1, Integer::sum);
     }
     return sent;
@@ -68,7 +68,7 @@ class SourcePoolTest {
   void a_source_that_was_slow_catches_up_only_a_little() {
     SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1", "192.0.2.2");
     for (int i = 0; i < 1000; i++) {
-      pool.shares().count("", pool.sources().getFirst(), pool.weights(_ -> true));
+      pool.shares().count("", pool.sources().getFirst(), pool.weights(_ -> true), 0);
     }
     assertThat(send(pool, _ -> true, _ -> "", 200))
         .containsEntry("192.0.2.2", 100 + WeightedShares.CREDIT_MAX);

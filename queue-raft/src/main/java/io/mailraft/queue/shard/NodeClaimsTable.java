@@ -165,7 +165,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   void refundShare(int node, Lane lane) {
     Pool pool = pools.get(lane.zone());
     if (pool != null) {
-      pool.shares().refund(lane.domain(), node, pool.weights());
+      pool.shares().refund(lane.domain(), node, pool.weights(), heldByAll(lane));
     }
   }
 
@@ -173,8 +173,12 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   void countShare(int node, Lane lane) {
     Pool pool = pools.get(lane.zone());
     if (pool != null) {
-      pool.shares().count(lane.domain(), node, pool.weights());
+      pool.shares().count(lane.domain(), node, pool.weights(), heldByAll(lane));
     }
+  }
+
+  private int heldByAll(Lane lane) {
+    return nodeClaims.values().stream().mapToInt(holder -> holder.held(lane)).sum();
   }
 
   /**

@@ -36,6 +36,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClaimSchedulerTest {
   private static final int NODE = 1;
@@ -467,6 +469,51 @@ class ClaimSchedulerTest {
         });
     claimOnce();
     assertThat(claimsOf(NODE, "a.example")).isEqualTo(12);
+  }
+
+  /** After a suspension, the nodes request claims at slightly different times. */
+  @ParameterizedTest(name = "the other node returns {0} claims")
+  @ValueSource(ints = {0, 24, 64})
+  void a_node_that_requests_claims_last_gets_its_share_of_a_backlog(int returned) {
+    addLightNode();
+    want(0);
+    for (int i = 0; i < 400; i++) {
+      store("a.example");
+    }
+    assertThat(claimOnce()).hasSize(64);
+    Map.copyOf(stateMachine.claims()).entrySet().stream()
+        .limit(returned)
+        .forEach(
+            claim -> outcome(LIGHT, claim.getValue().ref(claim.getKey()), OutcomeKind.RETURNED));
+    DomainLimit.Builder limit =
+        DomainLimit.newBuilder().setZone("default").setDomain("a.example").setClaims(40);
+    scheduler.credit(
+        NODE, EPOCH, Map.of("default", 64), List.of(limit.setSharedRate(true).build()));
+    long ofLightNode = 0;
+    while (!claimOnce().isEmpty()) {
+      ofLightNode += claimsOf(LIGHT, "a.example");
+      Map.copyOf(stateMachine.claims())
+          .forEach((delivery, owner) ->
+              outcome(owner.node(), owner.ref(delivery), OutcomeKind.DELIVERED));
+    }
+    assertThat(ofLightNode).isBetween(96L, 104L);
+  }
+
+  @Test
+  void a_node_that_was_absent_catches_up_only_a_little() {
+    addLightNode();
+    want(0);
+    for (int i = 0; i < 1200; i++) {
+      store("a.example");
+    }
+    for (int round = 0; round < 10; round++) {
+      assertThat(claimOnce()).hasSize(64);
+      deliverAllOfLightNode();
+    }
+    want(1000);
+    claimOnce();
+    // A quarter of the 560 that are left, less the credit of the other node: 32, plus 64 claims.
+    assertThat(claimsOf(LIGHT, "a.example")).isBetween(40L, 48L);
   }
 
   private void deliverAllOfLightNode() {

@@ -16,7 +16,7 @@ import java.util.SequencedMap;
  * @param <K> member of the pool
  */
 public final class WeightedShares<K> {
-  /** Number of messages by which a member can be behind. */
+  /** Number of sent messages by which a member can be behind. */
   public static final int CREDIT_MAX = 32;
 
   /** Credits that are kept. The receiver without mail for the longest time is dropped. */
@@ -47,27 +47,37 @@ public final class WeightedShares<K> {
     return owed;
   }
 
-  /** Counts a message of a member. Does nothing if the member has no weight. */
-  public void count(String receiver, K member, Map<K, Double> weights) {
+  /**
+   * Counts a message of a member. Does nothing if the member has no weight.
+   *
+   * @param unsent counted messages of all members that are not yet sent, at least 0. They raise the
+   *     limit of the credit, so that a member that takes many at once does not exceed its share.
+   */
+  public void count(String receiver, K member, Map<K, Double> weights, int unsent) {
     if (weights.containsKey(member)) {
-      count(of(receiver, weights), member, weights);
+      count(of(receiver, weights), member, weights, CREDIT_MAX + unsent);
     }
   }
 
-  /** Takes back a counted message that the member has not sent. */
-  public void refund(String receiver, K member, Map<K, Double> weights) {
+  /**
+   * Takes back a counted message that the member has not sent.
+   *
+   * @param unsent as for {@link #count(String, Object, Map, int)}
+   */
+  public void refund(String receiver, K member, Map<K, Double> weights, int unsent) {
     Map<K, Double> credit = of(receiver, weights);
-    if (weights.containsKey(member) && credit.getOrDefault(member, 0.0) < CREDIT_MAX) {
+    if (weights.containsKey(member) && credit.getOrDefault(member, 0.0) < CREDIT_MAX + unsent) {
       owed(Map.of(), weights).forEach((each, share) -> credit.merge(each, -share, Double::sum));
       credit.merge(member, 1.0, Double::sum);
     }
   }
 
-  private static <K> void count(Map<K, Double> credit, K member, Map<K, Double> weights) {
+  private static <K> void count(
+      Map<K, Double> credit, K member, Map<K, Double> weights, int limit) {
     Map<K, Double> earning = new HashMap<>(weights);
     earning
         .keySet()
-        .removeIf(each -> !each.equals(member) && credit.getOrDefault(each, 0.0) >= CREDIT_MAX);
+        .removeIf(each -> !each.equals(member) && credit.getOrDefault(each, 0.0) >= limit);
     credit.putAll(owed(credit, earning));
     credit.merge(member, -1.0, Double::sum);
   }
@@ -83,7 +93,7 @@ public final class WeightedShares<K> {
       credits.put(receiver, credit);
       K first =
           Collections.max(owed(start, weights).entrySet(), Map.Entry.comparingByValue()).getKey();
-      count(start, first, weights);
+      count(start, first, weights, CREDIT_MAX);
     }
     return credit;
   }
