@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param keepCompletedIds time for which the id of a message is kept after its final state
  * @param snapshotLogBytes bytes of log after which a group takes a snapshot
  * @param memoryBytes RocksDB cache and write buffers of all groups together, in bytes; by default
- *     it follows the heap
+ *     it follows the heap. RocksDB can exceed it while the disk cannot keep up.
  * @param minFreeBytes free disk space below which no mail is accepted
  * @param eraseWithin time within which deleted data leaves the files of logs and databases
  * @param timeline retention of timelines

@@ -24,13 +24,13 @@ final class FlushPolicy {
   }
 
   /**
-   * Share of one open database. Only commits update it, so after a flush for another reason it is
-   * too large until the next entry or probe. Not thread-safe.
+   * Buffered bytes of one open database. Only commits update it, so after a flush for another
+   * reason it is too large until the next entry or probe. Not thread-safe.
    */
-  final class Share implements AutoCloseable {
+  final class Usage implements AutoCloseable {
     private long bytes;
 
-    Share() {
+    Usage() {
       databases.incrementAndGet();
     }
 

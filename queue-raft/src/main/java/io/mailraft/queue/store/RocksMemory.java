@@ -9,7 +9,8 @@ import org.rocksdb.WriteBufferManager;
 
 /**
  * Native memory that all databases of a node share: one block cache, and one budget for write
- * buffers. The write buffers are charged to the cache, so that both together stay within one limit.
+ * buffers. The write buffers are charged to the cache, so that both have one limit. RocksDB can
+ * exceed it while the disk cannot keep up.
  *
  * <p>Write buffers are more useful than the cache: a message that is delivered before its write
  * buffer is flushed needs no file access. The active ones use a quarter of the limit ({@link

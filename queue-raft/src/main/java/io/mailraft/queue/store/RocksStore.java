@@ -59,7 +59,7 @@ public final class RocksStore implements Store {
   private final WriteOptions withoutWal = new WriteOptions().setDisableWAL(true);
   private final FlushOptions inBackground =
       new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true);
-  private final FlushPolicy.Share bufferShare;
+  private final FlushPolicy.Usage bufferUsage;
   private final ReadOptions latestOptions = new ReadOptions();
   private final WriteBatch writes = new WriteBatch();
   private final TombstoneCompactor tombstoneCompactor;
@@ -81,7 +81,7 @@ public final class RocksStore implements Store {
     this.directory = directory;
     this.onError = onError;
     this.options = options;
-    this.bufferShare = flushPolicy.new Share();
+    this.bufferUsage = flushPolicy.new Usage();
     this.database = database;
     this.handles = handles;
     for (int i = 0; i < tables.size(); i++) {
@@ -293,17 +293,17 @@ public final class RocksStore implements Store {
     // Each commit writes the position once, so its column family shows each flush.
     ColumnFamilyHandle positions = handles.getFirst();
     if (database.getLongProperty(positions, "rocksdb.num-entries-active-mem-table") <= 1) {
-      bufferShare.clear();
+      bufferUsage.clear();
     }
     // RocksDB counts whole blocks, which makes many nearly empty tables look large.
-    bufferShare.add(writes.getDataSize() + writes.count() * ROW_OVERHEAD_BYTES);
-    if (!bufferShare.isFlushDue()
+    bufferUsage.add(writes.getDataSize() + writes.count() * ROW_OVERHEAD_BYTES);
+    if (!bufferUsage.isFlushDue()
         || database.getLongProperty(positions, "rocksdb.num-immutable-mem-table") > 0) {
       return;
     }
     try {
       database.flush(inBackground, handles);
-      bufferShare.clear();
+      bufferUsage.clear();
     } catch (RocksDBException e) {
       // RocksDB refuses while it has stopped the writes. The next commit tries again.
       if (e.getStatus() == null || e.getStatus().getCode() != Status.Code.TryAgain) {
@@ -438,7 +438,7 @@ public final class RocksStore implements Store {
       latestOptions.close();
       withoutWal.close();
       inBackground.close();
-      bufferShare.close();
+      bufferUsage.close();
       tombstoneCompactor.close();
       handles.forEach(ColumnFamilyHandle::close);
       database.close();
