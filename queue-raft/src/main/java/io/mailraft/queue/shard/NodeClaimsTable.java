@@ -178,7 +178,7 @@ final class NodeClaimsTable implements Reassignments.Nodes {
   }
 
   private int heldByAll(Lane lane) {
-    return nodeClaims.values().stream().mapToInt(holder -> holder.held(lane)).sum();
+    return nodeClaims.values().stream().mapToInt(holder -> holder.heldOfDomain(lane)).sum();
   }
 
   /**

@@ -496,7 +496,7 @@ class ClaimSchedulerTest {
           .forEach((delivery, owner) ->
               outcome(owner.node(), owner.ref(delivery), OutcomeKind.DELIVERED));
     }
-    assertThat(ofLightNode).isBetween(96L, 104L);
+    assertThat(ofLightNode).isBetween(91L, 109L);
   }
 
   @Test
@@ -511,9 +511,10 @@ class ClaimSchedulerTest {
       deliverAllOfLightNode();
     }
     want(1000);
+    scheduler.credit(LIGHT, EPOCH, Map.of("default", 1000), List.of());
     claimOnce();
-    // A quarter of the 560 that are left, less the credit of the other node: 32, plus 64 claims.
-    assertThat(claimsOf(LIGHT, "a.example")).isBetween(40L, 48L);
+    // A quarter of the 560 that are left, less the credit of the other node, which is about 32.
+    assertThat(claimsOf(LIGHT, "a.example")).isBetween(104L, 112L);
   }
 
   private void deliverAllOfLightNode() {

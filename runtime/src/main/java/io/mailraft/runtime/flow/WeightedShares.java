@@ -74,6 +74,11 @@ public final class WeightedShares<K> {
 
   private static <K> void count(
       Map<K, Double> credit, K member, Map<K, Double> weights, int limit) {
+    // The limit falls as messages are sent. Scaling keeps the sum of the credits at zero.
+    double highest = credit.values().stream().mapToDouble(Double::doubleValue).max().orElse(0);
+    if (highest > limit + 1) {
+      credit.replaceAll((_, each) -> each * limit / highest);
+    }
     Map<K, Double> earning = new HashMap<>(weights);
     earning
         .keySet()

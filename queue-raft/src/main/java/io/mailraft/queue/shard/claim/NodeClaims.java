@@ -38,6 +38,9 @@ public final class NodeClaims {
   /** Number of claims by scope. That of a domain is without the claims of senders with a limit. */
   private final Map<LimitScope, Integer> held = new HashMap<>();
 
+  /** Number of claims by domain, with those of all senders. */
+  private final Map<LimitScope, Integer> heldByDomain = new HashMap<>();
+
   /** Claims with the priority high, by domain. */
   private final Map<LimitScope, Integer> urgent = new HashMap<>();
 
@@ -119,6 +122,11 @@ public final class NodeClaims {
     return held(limitOf(lane).orElseGet(() -> LimitScope.ofDomain(lane)));
   }
 
+  /** Returns the claims of all senders for the zone and domain of a lane. */
+  public int heldOfDomain(Lane lane) {
+    return heldByDomain.getOrDefault(LimitScope.ofDomain(lane), 0);
+  }
+
   public boolean hasNoLimits() {
     return limits.isEmpty();
   }
@@ -159,16 +167,20 @@ public final class NodeClaims {
   /** Changes the number of claims that the node holds in a lane. */
   public void addClaims(Lane lane, int change) {
     add(LimitScope.ofSender(lane), change);
-    if (lane.flow().priority() == Priority.HIGH
-        && urgent.merge(LimitScope.ofDomain(lane), change, Integer::sum) == 0) {
-      urgent.remove(LimitScope.ofDomain(lane));
+    addTo(heldByDomain, LimitScope.ofDomain(lane), change);
+    if (lane.flow().priority() == Priority.HIGH) {
+      addTo(urgent, LimitScope.ofDomain(lane), change);
+    }
+  }
+
+  private static void addTo(Map<LimitScope, Integer> counts, LimitScope scope, int change) {
+    if (counts.merge(scope, change, Integer::sum) == 0) {
+      counts.remove(scope);
     }
   }
 
   private void add(LimitScope scope, int change) {
-    if (held.merge(scope, change, Integer::sum) == 0) {
-      held.remove(scope);
-    }
+    addTo(held, scope, change);
     if (!limits.containsKey(scope)) {
       addAbove(scope, change);
     }
