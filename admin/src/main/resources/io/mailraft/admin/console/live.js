@@ -1,5 +1,6 @@
-// Updates of the shown data by server-sent events. Without them, the console repeats the calls.
-import { useEffect, useState } from "preact/hooks";
+// Loading of the shown data, and its updates by server-sent events. Without them, the console repeats the calls.
+// Answers can arrive in any order, so each function here drops those that are outdated.
+import { useEffect, useRef, useState } from "preact/hooks";
 import { ApiError, get } from "./api.js";
 
 const POLL_MILLIS = 5000;
@@ -57,10 +58,11 @@ function connect() {
 }
 
 function poll() {
+  const failed = source;
   for (const path of watched.keys()) {
     get(path).then(
-      (data) => publish(path, { data }),
-      (error) => publish(path, { error }),
+      (data) => source === failed && publish(path, { data }),
+      (error) => source === failed && publish(path, { error }),
     );
   }
 }
@@ -75,12 +77,12 @@ function reconnect() {
 document.addEventListener("visibilitychange", reconnect);
 
 function watch(path, listener) {
-  const isNew = !watched.has(path);
-  if (isNew) {
+  if (!watched.has(path)) {
     watched.set(path, new Set());
-    reconnect();
   }
   watched.get(path).add(listener);
+  // A stream sends only changes after its start, so each listener needs a new one.
+  reconnect();
   return () => {
     const listeners = watched.get(path);
     listeners.delete(listener);
@@ -121,15 +123,47 @@ export function useCall(path, live = false) {
         setResult((last) => (update.error && last.path === path ? { ...last, error: update.error } : { ...update, path }));
       }
     };
+    // The stream does not repeat an update, so a late answer must not replace it.
+    let updated = false;
+    const showUpdate = (update) => {
+      updated = true;
+      show(update);
+    };
     get(path).then(
-      (data) => show({ data }),
-      (error) => show({ error }),
+      (data) => updated || show({ data }),
+      (error) => updated || show({ error }),
     );
-    const stop = live ? watch(path, show) : () => {};
+    const stop = live ? watch(path, showUpdate) : () => {};
     return () => {
       current = false;
       stop();
     };
   }, [path, live, round]);
   return { ...result, loading: result.path !== path, reload: () => setRound((last) => last + 1) };
+}
+
+/**
+ * Loads a list page by page. Returns its `rows` so far, the cursor `next` if there are more, `loading`, an `error`, and the functions
+ * `more` and `reload`. The rows stay while it loads again.
+ *
+ * @param key text that identifies the list; another one starts at the first page
+ * @param loadPage gets a cursor, which is empty for the first page, and returns a promise of `rows` and `next`
+ */
+export function usePages(key, loadPage) {
+  const [list, setList] = useState({ rows: [], loading: true });
+  const loads = useRef(0);
+  const load = async (cursor, before) => {
+    const number = ++loads.current;
+    setList((last) => ({ ...last, loading: true }));
+    const loaded = await loadPage(cursor).then(
+      ({ rows, next }) => ({ rows: [...before, ...rows], next }),
+      (error) => ({ rows: before, error }),
+    );
+    if (number === loads.current) {
+      setList(loaded);
+    }
+  };
+  const reload = () => load("", []);
+  useEffect(() => void reload(), [key]);
+  return { ...list, more: () => load(list.next, list.rows), reload };
 }

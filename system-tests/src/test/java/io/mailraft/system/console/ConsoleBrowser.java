@@ -172,6 +172,47 @@ final class ConsoleBrowser implements AutoCloseable {
     assertThat(failure).as("%s %s", method, path).isEqualTo("");
   }
 
+  /**
+   * Delays the answer to one call of the console, as a slow network can. Returns after the page has
+   * processed that answer.
+   *
+   * @param path text in the path and query of the call
+   * @param cause makes the console send the call
+   * @param meanwhile runs after the node has answered, and before the console gets the answer
+   */
+  void withLateAnswer(String path, Runnable cause, Runnable meanwhile) {
+    page.evaluate(
+        """
+        (part) => {
+          const original = window.fetch;
+          window.deliverAnswer = undefined;
+          window.fetch = async (path, options) => {
+            if (!path.includes(part)) {
+              return original(path, options);
+            }
+            window.fetch = original;
+            const response = await original(path, options);
+            const text = await response.text();
+            await new Promise((resolve) => (window.deliverAnswer = resolve));
+            return { ok: response.ok, status: response.status, text: async () => text };
+          };
+        }
+        """,
+        path);
+    cause.run();
+    page.waitForCondition(
+        () -> Objects.equals(page.evaluate("typeof window.deliverAnswer"), "function"));
+    meanwhile.run();
+    page.evaluate(
+        """
+        async () => {
+          window.deliverAnswer();
+          await new Promise(requestAnimationFrame);
+          await new Promise(requestAnimationFrame);
+        }
+        """);
+  }
+
   /** Returns the addresses in the route table of the console, like {@code zones/*}. */
   List<String> routes() {
     return strings("async () => [...(await %s).ROUTES.keys()]".formatted(ROUTES_MODULE));

@@ -39,6 +39,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Pages of the web console in a browser, with one node. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -502,11 +504,54 @@ class ConsoleTest {
   }
 
   private void runOperation() {
-    console.button("Preview").click();
+    console.withLateAnswer(
+        "/operations/",
+        () -> console.button("Preview").click(),
+        () -> assertThat(page.locator("dialog")).containsText("ready"));
     page.locator("dialog button.primary", new Page.LocatorOptions().setHasText("deliveries"))
         .click();
     assertThat(page.locator("dialog")).containsText("done");
     page.keyboard().press("Escape");
+  }
+
+  @Test
+  void a_late_answer_does_not_replace_a_live_update() {
+    console.show("zones");
+    console.withLateAnswer(
+        "/operations",
+        () -> console.show("operations"),
+        () -> {
+          console.call(
+              "POST",
+              "operations",
+              "{'operation': 'hold', 'selection': {'tags': ['late']}, 'reason': 'newer', 'run': true}");
+          assertThat(page.locator("tbody tr", new Page.LocatorOptions().setHasText("newer")))
+              .containsText("done");
+        });
+    assertThat(page.locator("main").innerText()).contains("newer");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "settings/suppressions?address=, /suppressions?address=, suppressed",
+    "settings/audit?text=, /audit?text=, audited"
+  })
+  void a_late_answer_does_not_replace_that_of_a_newer_filter(
+      String address, String call, String name) {
+    String entry = name + "@late.example";
+    console.call(
+        "POST",
+        "suppressions",
+        "{'entries': [{'address': '%s', 'reason': 'asked by phone'}]}".formatted(entry));
+    console.show(address);
+    console.withLateAnswer(
+        call + "nobody",
+        () -> console.show(address + "nobody@late.example"),
+        () -> {
+          console.show(address + entry);
+          assertThat(page.locator("tbody tr")).hasCount(1);
+        });
+    assertThat(page.locator("main").innerText()).contains(entry);
   }
 
   @Test

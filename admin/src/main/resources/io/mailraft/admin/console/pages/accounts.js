@@ -1,7 +1,7 @@
 // Customers: the list of all accounts, and the page of one with its figures, domains, keys and quota.
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
 import { get, paths } from "../api.js";
-import { useCall } from "../live.js";
+import { useCall, usePages } from "../live.js";
 import { Changes, ObjectHeader, WaitingLink } from "../object.js";
 import * as rates from "../rates.js";
 import { BOUNCES_BAD, COMPLAINTS_BAD, Report, periodOf, toneOfRate, useStatistics } from "../report.js";
@@ -32,8 +32,7 @@ function stateOf({ suspensions, actions }, name, settings) {
 
 /** Returns a call with the accounts of all pages, so that the search finds each of them. */
 function useAccounts(allowed) {
-  const [call, setCall] = useState(allowed ? {} : { data: [] });
-  const load = async () => {
+  const { rows, loading, error, reload } = usePages("", async () => {
     const accounts = [];
     for (let more = allowed, cursor = ""; more; ) {
       const page = await get(paths.accounts({ cursor }));
@@ -41,11 +40,9 @@ function useAccounts(allowed) {
       cursor = page.next;
       more = cursor !== "";
     }
-    return accounts;
-  };
-  const reload = () => load().then((data) => setCall({ data }), (error) => setCall({ error }));
-  useEffect(() => void reload(), []);
-  return { ...call, reload };
+    return { rows: accounts };
+  });
+  return { data: rows.length === 0 && (loading || error) ? undefined : rows, error, reload };
 }
 
 const LastUse = ({ at }) => (at > 0 ? html`<${Time} at=${at} />` : "never");

@@ -1,8 +1,8 @@
 // Deliveries that match the filters in the address, and operations on all of them.
-import { useContext, useEffect, useRef, useState } from "preact/hooks";
+import { useContext } from "preact/hooks";
 import { paths, post } from "../api.js";
 import { ExportDeliveries } from "../export.js";
-import { useCall } from "../live.js";
+import { useCall, usePages } from "../live.js";
 import { OperationButtons } from "../operations.js";
 import { link } from "../router.js";
 import { FilterBar, selectionOf } from "../selection.js";
@@ -17,35 +17,19 @@ const OPEN = ["queued", "active", "deferred", "held"];
 const filtersIn = (query) => Object.fromEntries([...query.keys()].map((name) => [name, query.getAll(name)]));
 const prefixed = (selection) => Object.fromEntries(Object.entries(selection).map(([field, value]) => ["selection." + field, value]));
 
-/** Loads pages of a selection, one after another. */
-function useDeliveries(selection) {
-  const key = JSON.stringify(selection);
-  const [pages, setPages] = useState({ deliveries: [] });
-  const shown = useRef();
-  shown.current = key;
-  const load = async (cursor, before) => {
-    setPages((last) => ({ ...last, loading: true }));
-    try {
-      let page = { deliveries: [], next: cursor };
-      let calls = 0;
-      // A call ends after a time, also if it has found nothing yet.
-      do {
-        page = await post(paths.deliveries(), { selection, cursor: page.next, limit: PAGE_SIZE });
-      } while (page.deliveries.length === 0 && page.next && ++calls < CALLS);
-      setPages((last) => (shown.current !== key ? last : { deliveries: [...before, ...page.deliveries], next: page.next }));
-    } catch (error) {
-      setPages((last) => (shown.current !== key ? last : { deliveries: before, error }));
-    }
-  };
-  useEffect(() => {
-    load("", []);
-  }, [key]);
-  return { ...pages, more: () => load(pages.next, pages.deliveries), reload: () => load("", []) };
+async function loadPage(selection, cursor) {
+  let page = { next: cursor };
+  let calls = 0;
+  // A call ends after a time, also if it has found nothing yet.
+  do {
+    page = await post(paths.deliveries(), { selection, cursor: page.next, limit: PAGE_SIZE });
+  } while (page.deliveries.length === 0 && page.next && ++calls < CALLS);
+  return { rows: page.deliveries, next: page.next };
 }
 
 export function Deliveries({ route }) {
   const selection = selectionOf(route.query);
-  const { deliveries, next, loading, error, more, reload } = useDeliveries(selection);
+  const { rows: deliveries, next, loading, error, more, reload } = usePages(JSON.stringify(selection), (cursor) => loadPage(selection, cursor));
   // Only open deliveries are counted.
   const isCounted = next && (selection.states ?? []).every((state) => OPEN.includes(state));
   const counted = useCall(isCounted ? paths.queue({ by: "zone", ...prefixed(selection) }) : undefined, true);

@@ -1,6 +1,6 @@
 // Audit log: who changed what, when, from where and why.
-import { useEffect, useState } from "preact/hooks";
 import { get, paths } from "../../api.js";
+import { usePages } from "../../live.js";
 import { changeFilters } from "../../router.js";
 import { Empty, Field, Problem, State, Table, Text, Time, html } from "../../ui.js";
 
@@ -9,27 +9,19 @@ const PAGE_SIZE = 100;
 export function Audit({ route }) {
   const account = route.query.get("account") ?? "";
   const text = route.query.get("text") ?? "";
-  const [log, setLog] = useState({ entries: [] });
-  const load = async (cursor, before) => {
-    try {
-      const page = await get(paths.audit({ account, text, cursor, limit: PAGE_SIZE }));
-      setLog({ entries: [...before, ...(page.entries)], next: page.next });
-    } catch (error) {
-      setLog({ entries: before, error });
-    }
-  };
-  useEffect(() => {
-    load("", []);
-  }, [account, text]);
+  const log = usePages(JSON.stringify([account, text]), async (cursor) => {
+    const { entries, next } = await get(paths.audit({ account, text, cursor, limit: PAGE_SIZE }));
+    return { rows: entries, next };
+  });
   return html`
     <div class="toolbar">
       <${Field} label="Account" value=${account} onInput=${(value) => changeFilters({ account: value })} />
       <${Field} label="Text" value=${text} onInput=${(value) => changeFilters({ text: value })} />
     </div>
     <${Problem} error=${log.error} />
-    ${log.entries.length === 0 && !log.error ? html`<${Empty}>No change matches.<//>` : ""}
-    ${log.entries.length > 0 && html`<${AuditTable} entries=${log.entries} />`}
-    ${log.next && html`<p><button type="button" onClick=${() => load(log.next, log.entries)}>More</button></p>`}
+    ${log.rows.length === 0 && !log.error && !log.loading ? html`<${Empty}>No change matches.<//>` : ""}
+    ${log.rows.length > 0 && html`<${AuditTable} entries=${log.rows} />`}
+    ${log.next && html`<p><button type="button" disabled=${log.loading} onClick=${log.more}>More</button></p>`}
   `;
 }
 

@@ -1,7 +1,8 @@
 // Suppression list: addresses and domains to which no mail is sent.
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { ApiError, get, paths, post } from "../../api.js";
 import { EXPORT_PAGE_SIZE, ExportButton } from "../../export.js";
+import { usePages } from "../../live.js";
 import { FilterField } from "../../selection.js";
 import { ActionsHeader, DialogButton, Empty, Field, Problem, Table, Text, Time, clean, html, useRole } from "../../ui.js";
 
@@ -18,20 +19,11 @@ async function change(path, entry) {
 
 export function Suppressions({ route }) {
   const address = route.query.get("address") ?? "";
-  const [list, setList] = useState({ entries: [] });
   const allowed = useRole("OPERATE");
-  const load = async (cursor, before) => {
-    try {
-      const page = await get(paths.suppressions({ address, cursor, limit: PAGE_SIZE }));
-      setList({ entries: [...before, ...(page.entries)], next: page.next });
-    } catch (error) {
-      setList({ entries: before, error });
-    }
-  };
-  const reload = () => load("", []);
-  useEffect(() => {
-    reload();
-  }, [address]);
+  const { reload, ...list } = usePages(address, async (cursor) => {
+    const { entries, next } = await get(paths.suppressions({ address, cursor, limit: PAGE_SIZE }));
+    return { rows: entries, next };
+  });
   return html`
     <div class="toolbar">
       <${FilterField} label="Address or domain" placeholder="ada@example.net" name="address" value=${address} />
@@ -39,13 +31,13 @@ export function Suppressions({ route }) {
       <${ExportButton} key=${address} name="suppressions" lists=${[(cursor) => get(paths.suppressionsCsv({ address, cursor, limit: EXPORT_PAGE_SIZE }))]} command="mailraft suppression export" />
     </div>
     <${Problem} error=${list.error} />
-    ${list.entries.length === 0 && !list.error && html`<${Empty}>No entries.<//>`}
-    ${list.entries.length > 0 &&
+    ${list.rows.length === 0 && !list.error && !list.loading && html`<${Empty}>No entries.<//>`}
+    ${list.rows.length > 0 &&
     html`
       <${Table} label="Suppression list">
         <thead><tr><th>Address</th><th>Mail of</th><th>List</th><th>Reason</th><th>Added by</th><th>Since</th><th>Until</th><${ActionsHeader} /></tr></thead>
         <tbody>
-          ${list.entries.map(
+          ${list.rows.map(
             (entry) => html`
               <tr key=${entry.address + " " + entry.account + " " + entry.list}>
                 <th><${Text} value=${entry.address} /></th>
@@ -62,7 +54,7 @@ export function Suppressions({ route }) {
         </tbody>
       <//>
     `}
-    ${list.next && html`<p><button type="button" onClick=${() => load(list.next, list.entries)}>More</button></p>`}
+    ${list.next && html`<p><button type="button" disabled=${list.loading} onClick=${list.more}>More</button></p>`}
   `;
 }
 
