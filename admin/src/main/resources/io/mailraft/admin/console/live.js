@@ -152,10 +152,13 @@ export function useCall(path, live = false) {
 export function usePages(key, loadPage) {
   const [list, setList] = useState({ rows: [], loading: true });
   const loads = useRef(0);
+  // An action can end after the key has changed, and then call the `reload` of an earlier rendering.
+  const newest = useRef();
+  newest.current = loadPage;
   const load = async (cursor, before) => {
     const number = ++loads.current;
     setList((last) => ({ ...last, loading: true }));
-    const loaded = await loadPage(cursor).then(
+    const loaded = await newest.current(cursor).then(
       ({ rows, next }) => ({ rows: [...before, ...rows], next }),
       (error) => ({ rows: before, error }),
     );

@@ -555,6 +555,53 @@ class ConsoleTest {
   }
 
   @Test
+  void a_late_end_of_an_action_loads_the_list_of_the_newer_filter() {
+    console.show("settings/suppressions?address=first@late.example");
+    console.button("Add").click();
+    field("Address or domain").fill("first@late.example");
+    console.withLateAnswer(
+        "/suppressions",
+        () -> page.keyboard().press("Enter"),
+        () -> {
+          page.keyboard().press("Escape");
+          console.show("settings/suppressions?address=second@late.example");
+          console.call("POST", "suppressions", "{'entries': [{'address': 'second@late.example'}]}");
+        });
+    assertThat(page.locator("tbody th")).hasText("second@late.example");
+  }
+
+  @Test
+  void the_document_cannot_be_replaced_while_its_review_is_late() {
+    String original = document();
+    applyDocument("# older\n" + original);
+    applyDocument(original);
+    page.reload();
+    console.show("settings/document");
+    Locator rollBack = page.getByLabel("Roll back to version");
+    console.withLateAnswer(
+        "/document?version",
+        () -> rollBack.first().click(),
+        () -> assertThat(rollBack.last()).isDisabled());
+    assertThat(page.locator(".diff")).containsText("+# older");
+    console.button("Back").click();
+
+    Locator editor =
+        page.getByLabel("Cluster document", new Page.GetByLabelOptions().setExact(true));
+    // The first call is the check of the typed text.
+    console.withLateAnswer("/document", () -> editor.fill("# newer\n" + original), () -> {});
+    console.withLateAnswer(
+        "/document",
+        () -> console.button("Review changes").click(),
+        () -> {
+          assertThat(editor).not().isEditable();
+          assertThat(console.button("Discard changes")).isDisabled();
+        });
+    assertThat(page.locator(".diff")).containsText("+# newer");
+    console.button("Back").click();
+    console.button("Discard changes").click();
+  }
+
+  @Test
   void the_form_of_an_account_keeps_its_weight_and_priority() {
     console.show("accounts");
     console.button("New account").click();

@@ -91,13 +91,13 @@ function DocumentEditor({ document, onDone }) {
   const problems = error ? lineProblems(error.message) : [];
   return html`
     ${text === "" && allowed && html`<${Empty}>This cluster has no document yet. <button type="button" onClick=${() => edit(EXAMPLE)}>Start with an example</button><//>`}
-    <${Editor} value=${text} problems=${problems} readOnly=${!allowed} onInput=${edit} />
+    <${Editor} value=${text} problems=${problems} readOnly=${!allowed || running} onInput=${edit} />
     ${error && problems.length === 0 && html`<${DocumentError} error=${error} />`}
     ${allowed &&
     html`
       <p class="actions">
         <button type="button" class="primary" disabled=${!changed || problems.length > 0 || running} onClick=${showReview}>Review changes</button>
-        <button type="button" disabled=${!changed} onClick=${discard}>Discard changes</button>
+        <button type="button" disabled=${!changed || running} onClick=${discard}>Discard changes</button>
         <span class="muted">Version ${version}. Ctrl+Space completes keys and values.</span>
       </p>
     `}
@@ -120,7 +120,7 @@ function DocumentEditor({ document, onDone }) {
 
 function History({ versions, onDone }) {
   const [shown, setShown] = useState();
-  const { error, run } = useAction();
+  const { running, error, run } = useAction();
   const allowed = useRole("ADMIN");
   const show = (version) =>
     run(async () => {
@@ -147,7 +147,7 @@ function History({ versions, onDone }) {
                 ${index === 0
                   ? html`<span class="muted">current</span>`
                   : allowed &&
-                    html`<button type="button" class="small" aria-label=${`Roll back to version ${version.version}`} onClick=${() => show(version.version)}>Roll back</button>`}
+                    html`<button type="button" class="small" aria-label=${`Roll back to version ${version.version}`} disabled=${running} onClick=${() => show(version.version)}>Roll back</button>`}
               </td>
             </tr>
           `,
