@@ -186,12 +186,15 @@ class ZoneSourcesTest {
     sink.script(SinkScript.OBEDIENT);
     NodeProcess first = run.cluster.nodes().getFirst();
     CommandResult.expect(0, first, "suspend", "--zone", "weighted", "--reason", "test");
-    for (int n = 0; n < 300; n++) {
+    // The first node that resumes claims about 44 messages at once, and 20 more each second until
+    // the others ask. The shares hold only if its share of the backlog is well above that.
+    int backlog = 600;
+    for (int n = 0; n < backlog; n++) {
       run.queue("limited.example", 1, zone("weighted"));
     }
     CommandResult.expect(0, first, "resume", "--zone", "weighted", "--reason", "test");
-    awaitArrived("limited.example", 300);
-    assertShares("limited.example", 300);
+    awaitArrived("limited.example", backlog);
+    assertShares("limited.example", backlog);
   }
 
   @Test
