@@ -15,11 +15,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Debian's Postfix with its own settings and queue, for comparisons. Needs root. Postfix runs in a
@@ -63,7 +65,7 @@ public final class PostfixProcess implements AutoCloseable {
    * Starts Postfix with a listener on 127.0.0.1.
    *
    * @param directory gets main.cf and master.cf, and can already have tables
-   * @param settings further lines of main.cf
+   * @param settings further lines of main.cf, which can replace the defaults
    * @param services further lines of master.cf
    * @param nameServer address of a server on port 53, see {@link #nameServerAddress}
    */
@@ -74,29 +76,27 @@ public final class PostfixProcess implements AutoCloseable {
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
     this.log = Files.createDirectory(directory.resolve("log")).resolve("mail.log");
     Files.createDirectory(directory.resolve("queue"));
-    Path main =
-        Files.writeString(
-            directory.resolve("main.cf"),
-            """
-            compatibility_level = 3.6
-            queue_directory = %1$s/queue
-            data_directory = %1$s/data
-            maillog_file = %2$s
-            maillog_file_prefixes = %1$s
-            myhostname = relay.example.com
-            mydestination =
-            alias_maps =
-            inet_interfaces = 127.0.0.1
-            inet_protocols = ipv4
-            mynetworks = 127.0.0.0/8
-            smtpd_error_sleep_time = 0
-            in_flow_delay = 0
-            queue_minfree = 0
-            smtp_connection_cache_on_demand = no
-            smtp_tls_CApath =
-            """
-                    .formatted(directory, log)
-                + settings);
+    String defaults =
+        """
+        compatibility_level = 3.6
+        queue_directory = %1$s/queue
+        data_directory = %1$s/data
+        maillog_file = %2$s
+        maillog_file_prefixes = %1$s
+        myhostname = relay.example.com
+        mydestination =
+        alias_maps =
+        inet_interfaces = 127.0.0.1
+        inet_protocols = ipv4
+        mynetworks = 127.0.0.0/8
+        smtpd_error_sleep_time = 0
+        in_flow_delay = 0
+        queue_minfree = 0
+        smtp_connection_cache_on_demand = no
+        smtp_tls_CApath =
+        """
+            .formatted(directory, log);
+    Path main = Files.writeString(directory.resolve("main.cf"), merge(defaults, settings));
     // Postfix waits for settings that were written a moment ago.
     Files.setLastModifiedTime(main, FileTime.from(Instant.now().minus(TIMEOUT)));
     Files.writeString(
@@ -126,13 +126,35 @@ public final class PostfixProcess implements AutoCloseable {
                 "-e",
                 String.valueOf(LIFETIME.toSeconds()))
             .start();
-    Await.until(
-        TIMEOUT,
-        "Postfix has started",
-        () -> !master.isAlive() || log().contains("daemon started"));
+    try {
+      Await.until(
+          TIMEOUT,
+          "Postfix has started",
+          () -> !master.isAlive() || log().contains("daemon started"));
+    } catch (TimeoutException | InterruptedException e) {
+      close();
+      throw e;
+    }
     if (!master.isAlive()) {
       throw new IOException("Postfix has ended: " + log());
     }
+  }
+
+  /**
+   * Returns the settings after those defaults that they do not replace. Each process of Postfix
+   * logs a warning for a repeated key. postlogd sends it to its own socket, and blocks forever if
+   * the warnings of the others have filled that socket.
+   */
+  private static String merge(String defaults, String settings) {
+    Set<String> keys = settings.lines().map(PostfixProcess::key).collect(Collectors.toSet());
+    return defaults
+        .lines()
+        .filter(line -> !keys.contains(key(line)))
+        .collect(Collectors.joining("\n", "", "\n" + settings));
+  }
+
+  private static String key(String line) {
+    return line.split("=", 2)[0].stripTrailing();
   }
 
   /** Returns a loopback address on which no other test has a name server. */
