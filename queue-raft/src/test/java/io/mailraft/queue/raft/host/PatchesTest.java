@@ -1,6 +1,7 @@
 package io.mailraft.queue.raft.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
@@ -41,6 +42,12 @@ class PatchesTest {
             RatisBuild.PATCHES.toFile().list((_, name) -> name.endsWith(".patch")));
   }
 
+  @ParameterizedTest
+  @MethodSource("patchesWithTests")
+  void the_test_of_a_patch_exists(String patch, String test) {
+    assertThatCode(() -> RatisBuild.select(test)).as(patch).doesNotThrowAnyException();
+  }
+
   @Test
   void sources_with_another_checksum_are_rejected() throws Exception {
     Files.writeString(
@@ -73,7 +80,9 @@ class PatchesTest {
   void the_test_of_a_patch_fails_without_it(String patch, String test) throws Exception {
     RatisBuild.Result result = new RatisBuild(directory, patch).run(test);
 
-    assertThat(result.status()).as("%s without %s", test, patch).isEqualTo(RatisBuild.TEST_FAILED);
+    assertThat(result.status())
+        .as("%s without %s:%n%s", test, patch, result.output())
+        .isEqualTo(RatisBuild.TEST_FAILED);
     System.out.println(
         "without "
             + patch

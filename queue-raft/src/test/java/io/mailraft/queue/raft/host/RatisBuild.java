@@ -12,6 +12,7 @@ import java.lang.classfile.MethodModel;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -164,18 +166,27 @@ public final class RatisBuild {
     }
   }
 
+  /** Selects a test of {@link #run}. A method is found by its name, whatever its parameters. */
+  static DiscoverySelector select(String test) {
+    String[] names = test.split("#", 2);
+    Class<?> type = DiscoverySelectors.selectClass(names[0]).getJavaClass();
+    if (names.length == 1) {
+      return DiscoverySelectors.selectClass(type);
+    }
+    List<Method> methods =
+        Stream.of(type.getDeclaredMethods())
+            .filter(method -> method.getName().equals(names[1]))
+            .toList();
+    assertThat(methods).as(test).hasSize(1);
+    return DiscoverySelectors.selectMethod(type, methods.getFirst());
+  }
+
   /** Runs the test of {@link #run}. */
   public static void main(String[] arguments) {
-    String test = arguments[0];
     SummaryGeneratingListener listener = new SummaryGeneratingListener();
     LauncherFactory.create()
         .execute(
-            LauncherDiscoveryRequestBuilder.request()
-                .selectors(
-                    test.contains("#")
-                        ? DiscoverySelectors.selectMethod(test)
-                        : DiscoverySelectors.selectClass(test))
-                .build(),
+            LauncherDiscoveryRequestBuilder.request().selectors(select(arguments[0])).build(),
             listener);
     TestExecutionSummary summary = listener.getSummary();
     summary
