@@ -48,18 +48,14 @@
     <!-- Commit for the version that a program reports, such as "+abc1234". ./mailraft and packaging/build set it. -->
     <build.commit></build.commit>
     <maven.compiler.release>25</maven.compiler.release>
-    <java.required>25</java.required>
-    <!-- Maven may run on an older JDK than the compiler; the profile for a newer one needs no process for each module. -->
-    <mailraft.compiler.fork>true</mailraft.compiler.fork>
-    <!-- Java for steps of the build: that of the toolchain, or that of Maven if it is new enough. -->
-    <mailraft.java>java</mailraft.java>
     <!-- The Corretto provider has one jar for each platform. If its library cannot be loaded, the JDK signs. -->
     <mailraft.native.classifier>linux-x86_64</mailraft.native.classifier>
 
     <acme4j.version>4.0.0</acme4j.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <archunit.version>1.5.1</archunit.version>
-    <armeria.version>1.36.0</armeria.version>
+    <!-- No newer armeria-grpc resolves. -->
+    <armeria.version>1.43.1</armeria.version>
     <assertj.version>3.27.7</assertj.version>
     <axe-core.version>4.11.3</axe-core.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -67,7 +63,7 @@
     <corretto-crypto-provider.version>2.5.0</corretto-crypto-provider.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.54.0</errorprone.version>
-    <fastcsv.version>4.4.0</fastcsv.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <!-- No newer grpc-okhttp resolves. -->
     <grpc.version>1.84.0</grpc.version>
@@ -77,9 +73,9 @@
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <jackson.version>2.23.1</jackson.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <jdkim.version>0.5</jdkim.version>
+    <jdkim.version>0.6.1</jdkim.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <jmustache.version>1.16</jmustache.version>
+    <jmustache.version>1.17</jmustache.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -87,15 +83,17 @@
     <micrometer.version>1.18.1</micrometer.version>
     <mime4j.version>0.8.16</mime4j.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
     <nimbus-oidc.version>11.39.1</nimbus-oidc.version>
     <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <playwright.version>1.64.0</playwright.version>
+    <playwright.version>1.66.1</playwright.version>
     <!-- The last version before CVE-2026-22028. There is no WebJar of the versions with the fix. -->
     <preact.version>10.26.4</preact.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
+    <!-- No newer version resolves. The interfaces that it implements are the same in 3.3.1. -->
+    <ratis-metrics-default.version>3.3.0</ratis-metrics-default.version>
     <re2j.version>1.9</re2j.version>
     <h2.version>2.6.260</h2.version>
     <rhino.version>1.9.3</rhino.version>
@@ -108,39 +106,37 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
     <!-- Later versions move to the foreign function API. The first compression of 1.6.0-3 takes 0.7 s instead of 0.01 s. -->
-    <zstd-jni.version>1.5.7-18</zstd-jni.version>
+    <zstd-jni.version>1.5.7-29</zstd-jni.version>
 
-    <!-- The newest plugins that run on Maven 3.8, the version of Debian 12. -->
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
     <!-- packaging/build takes the standard texts of licences from this library. -->
-    <cyclonedx-core.version>12.2.0</cyclonedx-core.version>
+    <cyclonedx-core.version>13.5.0</cyclonedx-core.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
     <deploy-plugin.version>3.2.0</deploy-plugin.version>
-    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
-    <exec-plugin.version>3.6.4</exec-plugin.version>
-    <extra-enforcer-rules.version>1.12.1</extra-enforcer-rules.version>
+    <enforcer-plugin.version>3.8.0</enforcer-plugin.version>
+    <exec-plugin.version>3.8.1</exec-plugin.version>
+    <extra-enforcer-rules.version>1.14.0</extra-enforcer-rules.version>
     <install-plugin.version>3.2.0</install-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
-    <jib-plugin.version>3.5.2</jib-plugin.version>
-    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
+    <jib-plugin.version>3.5.4</jib-plugin.version>
+    <protobuf-plugin.version>5.1.14</protobuf-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
     <site-plugin.version>3.22.0</site-plugin.version>
-    <surefire-plugin.version>3.6.1</surefire-plugin.version>
-    <toolchains-plugin.version>3.3.0</toolchains-plugin.version>
+    <surefire-plugin.version>3.7.0</surefire-plugin.version>
 
     <!-- Tiers of tests, separated by commas. CONTRIBUTING.md lists them. -->
     <tier>default</tier>
-    <!-- Test processes of a module. With more than one, Surefire loads the test classes in Maven's JVM, which can be too old. -->
+    <!-- Test processes of a module. -->
     <mailraft.tests.forks>1</mailraft.tests.forks>
-    <mailraft.tests.forks.max>1</mailraft.tests.forks.max>
     <!-- Whether the test classes of a module can run in one process at the same time. -->
     <mailraft.tests.parallel>false</mailraft.tests.parallel>
     <mailraft.tests.heap>768m</mailraft.tests.heap>
     <!-- Ahead-of-time cache for the nodes of tests. The default tier starts too few nodes to gain from one. -->
     <mailraft.tests.aot></mailraft.tests.aot>
     <mailraft.unchecked.keep>false</mailraft.unchecked.keep>
+    <mailraft.dependency-rules.skip>false</mailraft.dependency-rules.skip>
   </properties>
 
   <dependencyManagement>
@@ -425,7 +421,14 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
+        <version>${ratis-metrics-default.version}</version>
+        <exclusions>
+          <!-- The other modules of Ratis bring these in their version. -->
+          <exclusion>
+            <groupId>org.apache.ratis</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.h2database</groupId>
@@ -687,22 +690,6 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>${toolchains-plugin.version}</version>
-        <executions>
-          <execution>
-            <!-- Where no such JDK is found, Maven prints this id and little else: so it says what to do. -->
-            <id>install JDK ${java.required} or newer, found by itself in the usual places</id>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-            <configuration>
-              <version>[${java.required},)</version>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>${enforcer-plugin.version}</version>
         <dependencies>
@@ -714,16 +701,32 @@
         </dependencies>
         <executions>
           <execution>
-            <id>rules</id>
-            <phase>process-classes</phase>
+            <id>tools</id>
             <goals>
               <goal>enforce</goal>
             </goals>
             <configuration>
               <rules>
+                <requireJavaVersion>
+                  <version>[${maven.compiler.release},)</version>
+                  <message>Maven runs on Java ${java.version}. Set JAVA_HOME to JDK ${maven.compiler.release} or later.</message>
+                </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
+                  <message>This is Maven ${maven.version}. Install Maven 3.10 or later, for example with "sudo packaging/install-maven".</message>
                 </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+          <execution>
+            <id>dependencies</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <skip>${mailraft.dependency-rules.skip}</skip>
+              <rules>
                 <dependencyConvergence />
                 <!-- Versions with known vulnerabilities, direct or transitive. Add a line for each advisory that concerns a library here. -->
                 <bannedDependencies>
@@ -774,7 +777,7 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>${compiler-plugin.version}</version>
         <configuration>
-          <fork>${mailraft.compiler.fork}</fork>
+          <!-- The compiler runs in Maven's JVM. .mvn/jvm.config opens it for Error Prone, and switches off C2, which costs more time than it saves. -->
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
           <annotationProcessorPaths>
@@ -799,19 +802,6 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <!-- The options of .mvn/jvm.config, for a compiler in its own process. -->
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
           </compilerArgs>
         </configuration>
       </plugin>
@@ -855,7 +845,7 @@
       <id>quick</id>
       <properties>
         <mailraft.unchecked.keep>true</mailraft.unchecked.keep>
-        <enforcer.skip>true</enforcer.skip>
+        <mailraft.dependency-rules.skip>true</mailraft.dependency-rules.skip>
       </properties>
       <build>
         <plugins>
@@ -865,8 +855,6 @@
               <annotationProcessorPaths combine.self="override" />
               <compilerArgument combine.self="override" />
               <compilerArgs combine.self="override">
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
-                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-proc:none</arg>
               </compilerArgs>
             </configuration>
@@ -986,19 +974,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <!-- If Maven runs on JDK 25, the compiler runs in its JVM, which .mvn/jvm.config opens for Error Prone. A warm compiler is faster.
-         The same file switches off the C2 compiler, which would take more time than it saves. -->
-    <profile>
-      <id>maven-on-25</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <mailraft.compiler.fork>false</mailraft.compiler.fork>
-        <mailraft.java>${java.home}/bin/java</mailraft.java>
-        <mailraft.tests.forks.max>3</mailraft.tests.forks.max>
-      </properties>
     </profile>
   </profiles>
 </project>

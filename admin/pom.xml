@@ -12,7 +12,7 @@
   <name>Mailraft: admin</name>
 
   <properties>
-    <mailraft.tests.forks>${mailraft.tests.forks.max}</mailraft.tests.forks>
+    <mailraft.tests.forks>3</mailraft.tests.forks>
   </properties>
 
   <dependencies>

@@ -53,15 +53,15 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
+          <protoc>${protobuf.version}</protoc>
+          <plugins>
+            <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
               <version>${grpc.version}</version>
               <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
+            </plugin>
+          </plugins>
         </configuration>
         <executions>
           <execution>
@@ -76,7 +76,7 @@
               <goal>generate</goal>
             </goals>
             <configuration>
-              <binaryMavenPlugins combine.self="override" />
+              <plugins combine.self="override" />
               <javaEnabled>false</javaEnabled>
               <outputDirectory>${project.build.directory}/descriptors</outputDirectory>
               <outputDescriptorFile>${project.build.outputDirectory}/io/mailraft/api/descriptors.binpb</outputDescriptorFile>
@@ -92,8 +92,6 @@
           <annotationProcessorPaths combine.self="override" />
           <compilerArgument combine.self="override" />
           <compilerArgs combine.self="override">
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
             <arg>-Xlint:none</arg>
           </compilerArgs>
           <proc>none</proc>

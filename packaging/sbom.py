@@ -24,16 +24,16 @@ PROMETHEUS_SHADED = re.compile(r"io/prometheus/metrics/shaded/com_google_protobu
 # libraries. A Java library is "maven:group:name:version". A native library is "generic:vendor:product:version", with the names of its CPE.
 UNDECLARED = {
     "AmazonCorrettoCryptoProvider": ("2.5.0", "version.properties in the jar", ["generic:amazon:aws_libcrypto:1.47.0"]),
-    "armeria": ("1.36.0", "the relocations in dependencies.toml of its source code", [
+    "armeria": ("1.43.1", "the relocations in dependencies.toml of its source code", [
         "maven:com.github.ben-manes.caffeine:caffeine:2.9.3",
-        "maven:com.google.guava:guava:33.5.0-jre",
+        "maven:com.google.guava:guava:33.7.2-jre",
         "maven:com.spotify:completable-futures:0.3.6",
-        "maven:it.unimi.dsi:fastutil:8.5.18",
-        "maven:org.bouncycastle:bcpkix-jdk18on:1.83",
-        "maven:org.bouncycastle:bcprov-jdk18on:1.83",
-        "maven:org.bouncycastle:bcutil-jdk18on:1.83",
-        "maven:org.jctools:jctools-core:4.0.5",
-        "maven:org.reflections:reflections:0.9.11",
+        "maven:it.unimi.dsi:fastutil:8.5.19",
+        "maven:org.bouncycastle:bcpkix-jdk18on:1.86",
+        "maven:org.bouncycastle:bcprov-jdk18on:1.86",
+        "maven:org.bouncycastle:bcutil-jdk18on:1.86",
+        "maven:org.jctools:jctools-core:4.0.7",
+        "maven:org.reflections:reflections:0.9.12",
     ]),
     "byte-buddy": ("1.18.3", "the POM of byte-buddy-parent", ["maven:org.ow2.asm:asm:9.9.1", "maven:org.ow2.asm:asm-commons:9.9.1"]),
     "jackson-core": ("2.23.1", "pom.xml in the jar", ["maven:ch.randelshofer:fastdoubleparser:2.0.1"]),
@@ -45,7 +45,7 @@ UNDECLARED = {
         "generic:lz4_project:lz4:1.10.0",
         "generic:zlib:zlib:1.4",
     ]),
-    "zstd-jni": ("1.5.7-18", "the first part of its version", ["generic:facebook:zstandard:1.5.7"]),
+    "zstd-jni": ("1.5.7-29", "the first part of its version", ["generic:facebook:zstandard:1.5.7"]),
 }
 
 

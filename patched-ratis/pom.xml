@@ -107,7 +107,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${mailraft.java}</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>src/main/build/PatchMain.java</argument>
@@ -127,8 +127,6 @@
           <annotationProcessorPaths combine.self="override" />
           <compilerArgument combine.self="override" />
           <compilerArgs combine.self="override">
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
             <arg>-proc:none</arg>
           </compilerArgs>
         </configuration>

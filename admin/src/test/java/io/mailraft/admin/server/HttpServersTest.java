@@ -36,9 +36,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.handler.ssl.AbstractSniHandler;
 import io.netty.handler.ssl.SniCompletionEvent;
-import io.netty.handler.ssl.SniHandler;
+import io.netty.handler.ssl.SslClientHelloHandler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -384,18 +383,19 @@ class HttpServersTest {
   @Test
   void i13_no_timer_keeps_a_connection_that_closed_before_its_handshake(@TempDir Path directory)
       throws Exception {
-    CompletableFuture<SniHandler> handler = new CompletableFuture<>();
+    CompletableFuture<SslClientHelloHandler<?>> handler = new CompletableFuture<>();
     try (PeriodicTasks tasks = new PeriodicTasks();
         HttpServers servers =
             open(
                 tls(directory, tasks),
                 routes ->
                     routes.childChannelPipelineCustomizer(
-                        pipeline -> handler.complete(pipeline.get(SniHandler.class))))) {
+                        pipeline -> handler.complete(pipeline.get(SslClientHelloHandler.class))))) {
       new Socket(InetAddress.ofLiteral(LOOPBACK), servers.httpPort()).close();
-      Field field = AbstractSniHandler.class.getDeclaredField("timeoutFuture");
+      SslClientHelloHandler<?> hello = handler.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      Field field = hello.getClass().getDeclaredField("timeoutFuture");
       field.setAccessible(true);
-      Future<?> timer = (Future<?>) field.get(handler.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
+      Future<?> timer = (Future<?>) field.get(hello);
       Await.until(TIMEOUT, "the timer has ended", timer::isDone);
       assertThat(timer).isCancelled();
     }
@@ -434,7 +434,7 @@ class HttpServersTest {
                 routes ->
                     routes.childChannelPipelineCustomizer(pipeline ->
                         pipeline.addAfter(
-                            pipeline.context(SniHandler.class).name(),
+                            pipeline.context(SslClientHelloHandler.class).name(),
                             null,
                             new SlowHandshake())))) {
       try {

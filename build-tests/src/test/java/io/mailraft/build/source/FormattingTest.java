@@ -23,10 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * All Java files are formatted by google-java-format. This is a test and no plugin, because the
- * formatter must run on JDK 25, and Maven can run on an older one.
- */
+/** All Java files are formatted by google-java-format. */
 final class FormattingTest {
   private static final Path ROOT = Path.of(System.getProperty("mailraft.root", ".."));
 

@@ -41,7 +41,11 @@ public final class BindErrors {
     if (has(failure, "Cannot assign requested address", 99)) {
       return "this machine does not have the address " + address.host() + "; change " + setting;
     }
-    return failure.getMessage() + "; check " + setting;
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    return root.getMessage() + "; check " + setting;
   }
 
   /** The JDK reports the text of an error, and Netty its text or only the negative number. */

@@ -38,6 +38,18 @@ class ChangedPeersTest {
     }
   }
 
+  /** A new replica can be stopped before its first entry, and miss a change of the members. */
+  @Test
+  void a_replica_without_entries_starts_with_other_members() throws Exception {
+    try (TestCluster cluster = cluster(TestCluster.freePeers(2)).asMembers()) {
+      assertThat(cluster.start("n1").opened()).hasSize(1);
+    }
+    try (TestCluster cluster = cluster(TestCluster.freePeers(3)).asMembers()) {
+      ApplyResult _ = cluster.startAll().propose(TestCluster.token(1));
+      assertThat(cluster.settle()).isPositive();
+    }
+  }
+
   @Test
   void the_addresses_of_all_nodes_can_change() throws Exception {
     long index;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
-/** Ratis 3.3.0 never replies to a request if the leader steps down just after it was applied. */
+/** Ratis 3.3.1 never replies to a request if the leader steps down just after it was applied. */
 @InTier(Tier.CLUSTER)
 @Isolated // The filter sees all nodes of this process.
 class LostReplyTest {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.raft.ratis.RatisProperties;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,9 +12,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +92,60 @@ public class SnapshotsTest {
       assertThat(LedgerStateMachine.digest(cluster.group(away).view()))
           .isEqualTo(LedgerStateMachine.digest(cluster.group(cluster.leader()).view()));
     }
+  }
+
+  @InTier(Tier.MEMBERS)
+  @Test
+  void a_node_with_only_entry_0_gets_a_snapshot_if_the_log_begins_at_entry_1() throws Exception {
+    Set<Long> withoutPrevious = ConcurrentHashMap.newKeySet();
+    try (TestCluster cluster = TestCluster.of(directory, 3, SNAPSHOT_LOG_BYTES)) {
+      cluster.withInterceptor(recordAppendsWithoutPrevious(withoutPrevious));
+      // Each election appends an entry, so there must be none besides those of the test.
+      cluster.electionTimeout(Duration.ofSeconds(3)).startAll();
+      String away = cluster.leader();
+      cluster.stop(away);
+      // The next term begins a new segment. Small records keep it until after the first snapshot.
+      for (int i = 0; i < RatisProperties.KEPT_ENTRIES; i++) {
+        cluster.propose(TestCluster.token(i));
+      }
+      fill(cluster, (int) (SNAPSHOT_LOG_BYTES / BODY_BYTES) + 1);
+      Path log = groupDirectory(cluster, cluster.leader()).resolve("current");
+      TestCluster.await(
+          "a purged log",
+          () -> {
+            cluster.propose(TestCluster.token(0)); // A postponed snapshot needs another entry.
+            return !has(log, "log_0-");
+          });
+      assertThat(names(log)).anyMatch(name -> name.matches("log_(inprogress_1|1-.*)"));
+
+      cluster.start(away);
+      cluster.settle();
+
+      assertThat(withoutPrevious).containsExactly(0L);
+      assertThat(LedgerStateMachine.digest(cluster.group(away).view()))
+          .isEqualTo(LedgerStateMachine.digest(cluster.group(cluster.leader()).view()));
+    }
+  }
+
+  /** Collects the first index of each append request that has entries, but no previous entry. */
+  private static ServerInterceptor recordAppendsWithoutPrevious(Set<Long> indexes) {
+    return new ServerInterceptor() {
+      @Override
+      public <Q, R> ServerCall.Listener<Q> interceptCall(
+          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+          @Override
+          public void onMessage(Q message) {
+            if (message instanceof AppendEntriesRequestProto append
+                && append.getEntriesCount() > 0
+                && !append.hasPreviousLog()) {
+              indexes.add(append.getEntries(0).getIndex());
+            }
+            super.onMessage(message);
+          }
+        };
+      }
+    };
   }
 
   @InTier(Tier.MEMBERS)

@@ -101,10 +101,15 @@ public final class TlsIdentity {
    * Uses another certificate for new handshakes.
    *
    * @param chain begins with the certificate of the key
+   * @throws GeneralSecurityException if the certificate is for another key
    */
   public void replace(PrivateKey key, List<X509Certificate> chain)
       throws IOException, GeneralSecurityException {
-    loaded = Optional.of(load(TlsKeyPair.of(key, chain)));
+    try {
+      loaded = Optional.of(load(TlsKeyPair.of(key, chain)));
+    } catch (IllegalArgumentException e) {
+      throw new GeneralSecurityException(e.getMessage(), e);
+    }
   }
 
   private Loaded current() {
@@ -188,15 +193,17 @@ public final class TlsIdentity {
     try {
       TlsKeyPair read = TlsKeyPair.of(files.key().toFile(), files.certificate().toFile());
       List<X509Certificate> chain = read.certificateChain();
-      if (chain.isEmpty()) {
-        throw new IOException(files.certificate() + " holds no certificate");
-      }
       TlsKeyPair pair = TlsKeyPair.of(jdkKey(read.privateKey()), chain);
+      // Armeria compares them, too, but accepts RSA keys of different sizes.
       if (!isKeyPair(pair.privateKey(), chain.getFirst())) {
-        throw new IOException(files.key() + " is not the key of " + files.certificate());
+        throw wrongKey(files);
       }
       return load(pair);
     } catch (GeneralSecurityException | RuntimeException e) {
+      // Armeria has no type of exception for a wrong key.
+      if (String.valueOf(e.getMessage()).matches("The private key .*does not match .*")) {
+        throw wrongKey(files);
+      }
       throw new IOException(
           "cannot use "
               + files.certificate()
@@ -222,6 +229,10 @@ public final class TlsIdentity {
     context.init(keys.getKeyManagers(), null, null);
     context.getServerSessionContext().setSessionCacheSize(CACHED_SESSIONS_MAX);
     return new Loaded(pair, context, Suppliers.memoize(() -> legacyContext(pair)));
+  }
+
+  private static IOException wrongKey(ListenerCertificate.Files files) {
+    return new IOException(files.key() + " is not the key of " + files.certificate());
   }
 
   private static boolean isKeyPair(PrivateKey key, X509Certificate certificate)

@@ -12,7 +12,7 @@ import jdk.net.ExtendedSocketOptions;
 
 /**
  * {@link TcpKeepAlive} for clients that wait long for a response. The ping interval of Armeria is
- * no substitute: with HTTP/1, it only sets the same options, and passes milliseconds as seconds.
+ * no substitute: it sends nothing with HTTP/1.
  */
 final class KeepAliveProbes {
   private static final Map<SocketOption<Integer>, ChannelOption<Integer>> EPOLL_OPTIONS =

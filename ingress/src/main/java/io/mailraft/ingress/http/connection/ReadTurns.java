@@ -9,7 +9,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2CodecUtil;
-import io.netty.handler.ssl.SniHandler;
+import io.netty.handler.ssl.SslClientHelloHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -65,7 +65,7 @@ final class ReadTurns extends ChannelInboundHandlerAdapter {
     ReadTurns turns = new ReadTurns(client);
     pipeline.addBefore(pipeline.context(FramingCheck.class).name(), null, turns);
     List<ReadTurns> all = List.of(turns);
-    if (pipeline.get(SniHandler.class) != null) {
+    if (pipeline.get(SslClientHelloHandler.class) != null) {
       ReadTurns encrypted = new ReadTurns(client);
       pipeline.addFirst(encrypted);
       all = List.of(encrypted, turns);

@@ -77,7 +77,7 @@ public final class RaftPortFilter {
 
   /**
    * Lets new nodes connect without a certificate if the cluster issues them. {@link
-   * PeerAuthentication} rejects all other calls over such connections. Ratis 3.3.0 has no option
+   * PeerAuthentication} rejects all other calls over such connections. Ratis 3.3.1 has no option
    * for this.
    */
   private static NettyServerBuilder forNewNodes(

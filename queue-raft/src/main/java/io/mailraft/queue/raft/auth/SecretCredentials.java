@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Credentials that add a proof of the {@link ClusterSecret} to the calls to other nodes, after a
  * check that the callee runs as the same user.
  *
- * <p>Ratis 3.3.0 creates its channels itself and has no option for the metadata of their calls. So
+ * <p>Ratis 3.3.1 creates its channels itself and has no option for the metadata of their calls. So
  * this class registers with the copy of gRPC inside Ratis, which is used only for calls between
  * nodes. It recognizes the other nodes by their addresses.
  */

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +69,7 @@ public final class GroupFiles {
   /**
    * Checks the members that Ratis has stored for a group, in a cluster whose members were changed.
    *
-   * <p>If the file is damaged, Ratis would use the members of the cluster. That is correct only if
+   * <p>A damaged file is removed, so Ratis uses the members of the cluster. That is correct only if
    * no change is in progress.
    *
    * @throws CorruptStoreException if the file is damaged and cannot be replaced
@@ -92,15 +93,14 @@ public final class GroupFiles {
       return Optional.empty();
     }
     try {
+      LogEntryProto entry = LogEntryProto.parseFrom(Files.readAllBytes(file));
+      var _ = LogProtoUtils.toRaftConfiguration(entry); // Ratis does this when it opens the group.
       return Optional.of(
-              LogEntryProto.parseFrom(Files.readAllBytes(file))
-                  .getConfigurationEntry()
-                  .getPeersList()
-                  .stream()
+              entry.getConfigurationEntry().getPeersList().stream()
                   .map(peer -> peer.getId().toStringUtf8())
                   .collect(Collectors.toSet()))
           .filter(found -> !found.isEmpty());
-    } catch (InvalidProtocolBufferException e) {
+    } catch (InvalidProtocolBufferException | IllegalArgumentException | IllegalStateException e) {
       LOG.debug("cannot parse file={}", file, e);
       return Optional.empty();
     }

@@ -259,7 +259,7 @@ public final class GroupStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Applies an entry. Ratis never gets an exception: in version 3.3.0, one that is thrown during a
+   * Applies an entry. Ratis never gets an exception: in version 3.3.1, one that is thrown during a
    * stop makes its updater thread run forever, and the stop never ends.
    */
   @Override

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Snapshots that a replica is receiving, each in its own directory.
  *
- * <p>After an aborted transfer, the next one starts in a new directory, and Ratis 3.3.0 keeps the
+ * <p>After an aborted transfer, the next one starts in a new directory, and Ratis 3.3.1 keeps the
  * old one. A few aborted transfers of a large state would fill the disk.
  */
 public final class IncomingSnapshots {

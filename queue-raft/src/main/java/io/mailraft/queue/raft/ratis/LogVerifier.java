@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * from damage.
  *
  * <p>After a crash, the last entries of the open segment can be incomplete. They were not synced,
- * so this node had not acknowledged them, and they can be removed. Ratis 3.3.0 handles both cases
+ * so this node had not acknowledged them, and they can be removed. Ratis 3.3.1 handles both cases
  * wrongly. It silently ends the log if the file ends inside an entry, or if damage made a length
  * larger. It also accepts a closed segment that ends too early. Both lose acknowledged entries. On
  * the other hand, it does not start after a usual incomplete write, in which some sectors are

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * gRPC channels with which Ratis calls the other nodes.
  *
  * <p>If gRPC cannot reach a node, it tries again after a second, then with increasing delays of up
- * to two minutes. In Ratis 3.3.0 a leader resets these delays, but a candidate does not. So a
+ * to two minutes. In Ratis 3.3.1 a leader resets these delays, but a candidate does not. So a
  * candidate requests no vote from a node that is back, until gRPC tries again. If the candidate is
  * the only node with all entries, the group has no leader for that time.
  *

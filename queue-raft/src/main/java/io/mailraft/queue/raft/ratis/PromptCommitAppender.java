@@ -14,7 +14,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  * Log appender that reports commits to a follower immediately on request.
  *
  * <p>A follower learns that an entry is committed from the next entry or heartbeat. With little
- * traffic, the next heartbeat is half an election timeout away. Ratis 3.3.0 tries to report commits
+ * traffic, the next heartbeat is half an election timeout away. Ratis 3.3.1 tries to report commits
  * earlier, but has no request for that without an entry. This class sends a heartbeat.
  *
  * <p>While a follower is down and there is nothing to send, the appender of Ratis checks for

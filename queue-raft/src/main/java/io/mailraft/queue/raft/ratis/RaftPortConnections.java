@@ -36,7 +36,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionCont
 /**
  * Limit of unauthenticated connections to the Raft port ({@link UnauthenticatedConnections}).
  *
- * <p>gRPC has no limit of connections, and Ratis 3.3.0 does not configure its sockets. The limit is
+ * <p>gRPC has no limit of connections, and Ratis 3.3.1 does not configure its sockets. The limit is
  * added by the factory that creates the listening socket. Rejected calls use memory until their
  * caller ends them, so the number of calls of a connection is limited, too.
  */

@@ -24,7 +24,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 /**
  * gRPC transport of Ratis, which sends snapshots from memory-mapped files.
  *
- * <p>Ratis 3.3.0 keeps each snapshot chunk that it has sent until its timeout ends, even if the
+ * <p>Ratis 3.3.1 keeps each snapshot chunk that it has sent until its timeout ends, even if the
  * response came long before. With chunks on the heap, that is all data that the network carries in
  * that time, which can exceed the heap (I9). Mapped chunks are in the page cache and need no heap.
  */

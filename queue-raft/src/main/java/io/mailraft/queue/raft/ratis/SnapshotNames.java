@@ -9,7 +9,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChu
 /**
  * Check of the file names in a request to install a snapshot.
  *
- * <p>Ratis 3.3.0 uses two texts of this request in paths: its id, and the name of each file. No
+ * <p>Ratis 3.3.1 uses two texts of this request in paths: its id, and the name of each file. No
  * other request that a node accepts contains a text that becomes a path. Group ids are UUIDs of
  * existing groups, and log files are named by numbers.
  */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Term and vote of one replica, in the file {@code current/raft-meta}. Replaces the class of Ratis.
  *
- * <p>Ratis 3.3.0 writes and syncs a temporary file and renames it, but does not sync the directory.
+ * <p>Ratis 3.3.1 writes and syncs a temporary file and renames it, but does not sync the directory.
  * A power failure can undo the rename. The old vote is then back, and the node can vote for another
  * candidate in the same term. In addition, the file has no checksum, so a flipped bit in the term
  * is not detected.
