@@ -240,7 +240,7 @@ class ZoneMta:
         if not shutil.which('micromamba'):
             raise RuntimeError('ZoneMTA needs micromamba, which installs MongoDB and Redis')
         subprocess.run(['micromamba', 'create', '-q', '-y', '-p', directory / 'conda', '-c', 'conda-forge', 'mongodb', 'redis-server',
-                        'nodejs=22'], check=True)
+                        'nodejs=26'], check=True)
         (directory / 'package.json').write_text(json.dumps({'overrides': ZoneMta.OVERRIDES}))
         npm_install(directory, f'{ZoneMta.PACKAGE}@{ZoneMta.VERSION}', path=directory / 'conda' / 'bin')
 

@@ -43,7 +43,7 @@ show_progress() {
 
 build() {
   local fresh
-  command -v mvn >/dev/null || die "mvn not found: install Maven 3.8 or later"
+  command -v mvn >/dev/null || die "mvn not found: install Maven 3.10 or later"
   printf 'mailraft: building, usually in one or two minutes; the log is %s\n' "$home/build.log" >&2
   rm -rf -- "$home/lib"
   # The jar of an earlier version would come first in the class path.
@@ -52,6 +52,10 @@ build() {
   rm -rf -- "$root"/*/target/generated-sources "$root"/*/target/protobuf-maven-plugin
   touch -- "$home/building"
   if ! (cd -- "$root" && JAVA_HOME="$java_home" mvn -B "-Dbuild.commit=$(commit)" -Dstyle.color=never -Pquick -Dmaven.test.skip=true -pl ops,torture -am package) 2>&1 </dev/null | show_progress; then
+    # Before 3.9, Maven cannot even run the plugin that checks its version.
+    if [[ "$(JAVA_HOME="$java_home" mvn -B --version 2>/dev/null </dev/null)" =~ Apache\ Maven\ (3[.][0-9][.][0-9]+) ]]; then
+      die "Maven ${BASH_REMATCH[1]} is too old: install Maven 3.10 or later, for example with \"sudo packaging/install-maven\""
+    fi
     grep -v '^\[INFO\]' -- "$home/build.log" >&2 || true
     die "the build failed, see $home/build.log"
   fi

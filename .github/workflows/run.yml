@@ -29,6 +29,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+      - run: packaging/install-maven
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none

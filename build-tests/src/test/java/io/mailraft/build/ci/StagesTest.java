@@ -67,8 +67,7 @@ class StagesTest {
   void the_command_of_the_readme_runs_before_any_installation() throws Exception {
     String command = find("\n(mvn .*?) +#", Files.readString(ROOT.resolve("README.md"))).getFirst();
 
-    assertThat(run(0, ""))
-        .startsWith("\n.ci/run: stage default\nruns env -u JAVA_HOME " + command + "\n");
+    assertThat(run(0, "")).startsWith("\n.ci/run: stage default\nruns " + command + "\n");
   }
 
   @Test

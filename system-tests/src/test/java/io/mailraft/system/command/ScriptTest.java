@@ -174,6 +174,15 @@ class ScriptTest {
   }
 
   @Test
+  void a_build_that_fails_with_an_old_maven_names_the_required_version() throws Exception {
+    Project project = new Project();
+    project.program(project.maven, "#!/bin/sh\necho Apache Maven 3.8.7\ntest \"$2\" = --version\n");
+    CommandResult result = run(project.environment(""), project.script.toString(), "status");
+    assertThat(result.code()).isEqualTo(70);
+    assertThat(result.err()).contains("Maven 3.8.7 is too old: install Maven 3.10 or later");
+  }
+
+  @Test
   void a_build_shows_its_modules_and_creates_caches_only_on_request() throws Exception {
     Project project = new Project();
     project.program(
