@@ -297,6 +297,11 @@ public final class Queue
             replicas, uploads, replicas.clock().forLogs(), settings.queue().submitTimeout());
   }
 
+  /** Returns the collector of the periodic task, for tests. */
+  StatisticsCollector statisticsCollector() {
+    return statistics;
+  }
+
   /** Creates a collector. Tests use further ones as former leaders. */
   StatisticsCollector newStatisticsCollector() {
     return new StatisticsCollector(

@@ -69,6 +69,11 @@ public final class LoneQueue {
     return queue;
   }
 
+  /** Returns the collector that the queue runs by itself. It waits while its monitor is held. */
+  public static StatisticsCollector statisticsCollector(Queue queue) {
+    return queue.statisticsCollector();
+  }
+
   /** Returns a further collector of the statistics, like that of a former leader. */
   public static StatisticsCollector newStatisticsCollector(Queue queue) {
     return queue.newStatisticsCollector();

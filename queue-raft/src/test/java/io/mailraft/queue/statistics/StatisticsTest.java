@@ -267,14 +267,17 @@ class StatisticsTest {
     long hour = now.toEpochMilli() / CountStore.HOUR_MILLIS;
     storeAccounts(hour - 2 * CountStore.DAY_HOURS, accounts);
     storeAccounts(hour, accounts);
-    for (int run = 0; run < 3; run++) {
-      for (int i = 0; i < senders; i++) {
-        submitAs("sender" + i + ":1");
-      }
-      // A new collector continues the round, as another leader would.
-      LoneQueue.newStatisticsCollector(queue).collectIfLeading();
-      if (run == 0) {
-        collectWithLaggingReplicas();
+    // The collector of the queue could otherwise end the round before the lagging one meets it.
+    synchronized (LoneQueue.statisticsCollector(queue)) {
+      for (int run = 0; run < 3; run++) {
+        for (int i = 0; i < senders; i++) {
+          submitAs("sender" + i + ":1");
+        }
+        // A new collector continues the round, as another leader would.
+        LoneQueue.newStatisticsCollector(queue).collectIfLeading();
+        if (run == 0) {
+          collectWithLaggingReplicas();
+        }
       }
     }
     long accepted = 2L * accounts + 3L * senders;
