@@ -201,7 +201,7 @@ public final class TlsIdentity {
       return load(pair);
     } catch (GeneralSecurityException | RuntimeException e) {
       // Armeria has no type of exception for a wrong key.
-      if (String.valueOf(e.getMessage()).matches("The private key .*does not match .*")) {
+      if (String.valueOf(e.getMessage()).contains("does not match the")) {
         throw wrongKey(files);
       }
       throw new IOException(
