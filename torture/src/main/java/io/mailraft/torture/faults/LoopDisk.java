@@ -250,7 +250,12 @@ public final class LoopDisk implements AutoCloseable {
 
   /** Frees the space that {@link #fill()} used. */
   public void free() throws IOException {
-    Files.deleteIfExists(fillerFile);
+    if (Files.exists(fillerFile)) {
+      // A deleted file keeps its blocks while it is in use, even if only the kernel uses it to drop
+      // its cached pages. Truncation frees them at once.
+      Files.write(fillerFile, new byte[0]);
+      Files.delete(fillerFile);
+    }
     // The file system reuses the blocks only after the next commit of its journal.
     SystemCommands.run("sync", "--file-system", directory.toString());
   }

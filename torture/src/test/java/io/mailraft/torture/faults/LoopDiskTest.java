@@ -93,6 +93,17 @@ class LoopDiskTest {
   }
 
   @Test
+  void space_is_freed_while_the_file_that_fills_the_disk_is_in_use() throws Exception {
+    try (LoopDisk disk = disk()) {
+      disk.fill();
+      try (var _ = FileChannel.open(disk.directory().resolve("filler"))) {
+        disk.free();
+        Files.write(disk.directory().resolve("more"), new byte[100_000]);
+      }
+    }
+  }
+
+  @Test
   void a_read_only_disk_rejects_writes_to_open_files_and_keeps_its_content() throws Exception {
     try (LoopDisk disk = disk()) {
       try (FileChannel open = file(disk, "open")) {
