@@ -228,9 +228,17 @@ class ZoneMta:
     It signs all mail, and uses STARTTLS on both sides."""
 
     PACKAGE = '@zone-eu/zone-mta'
-    VERSION = '3.11.0'
-    # Its packages name two versions of this one.
-    OVERRIDES = {'@zone-eu/wild-config': '1.7.6'}
+    VERSION = '3.12.0'
+    # Gives the sink a name. Node.js refuses an IP address as the server name of TLS, and ZoneMTA then sends in clear text.
+    PLUGIN = '''\
+exports.init = (app, done) => {
+  app.addHook('sender:fetch', (delivery, next) => {
+    delivery.mx = { priority: 0, exchange: 'sink.example', A: ['127.0.0.1'], AAAA: [] }
+    next()
+  })
+  done()
+}
+'''
 
     @staticmethod
     def install(directory):
@@ -241,7 +249,6 @@ class ZoneMta:
             raise RuntimeError('ZoneMTA needs micromamba, which installs MongoDB and Redis')
         subprocess.run(['micromamba', 'create', '-q', '-y', '-p', directory / 'conda', '-c', 'conda-forge', 'mongodb', 'redis-server',
                         'nodejs=26'], check=True)
-        (directory / 'package.json').write_text(json.dumps({'overrides': ZoneMta.OVERRIDES}))
         npm_install(directory, f'{ZoneMta.PACKAGE}@{ZoneMta.VERSION}', path=directory / 'conda' / 'bin')
 
     def __init__(self, installed, directory, sink_port, dkim_key, certificate):
@@ -250,13 +257,16 @@ class ZoneMta:
         (self.directory / 'mongodb').mkdir(parents=True)
         self.ports = [measuring.free_port()]
         mongodb, redis = measuring.free_port(), measuring.free_port()
+        (self.directory / 'bench.js').write_text(self.PLUGIN)
         settings = self.directory / 'zonemta.json'
         settings.write_text(json.dumps({
             'dbs': {'mongo': f'mongodb://127.0.0.1:{mongodb}/zone-mta', 'redis': {'port': redis}},
             'smtpInterfaces': {'feeder': {'port': self.ports[0], 'starttls': True, 'key': certificate.key, 'cert': certificate.file}},
             'api': {'port': measuring.free_port()}, 'queueServer': {'port': measuring.free_port()},
             'dns': {'nameservers': ['127.0.0.1']}, 'mtaSts': {'enabled': False},
-            'plugins': {'core/dkim': {'enabled': 'sender', 'domain': measuring.SENDER_DOMAIN, 'selector': 'bench', 'path': str(dkim_key),
+            'pluginsPath': str(self.directory),
+            'plugins': {'bench': {'enabled': 'sender'},
+                        'core/dkim': {'enabled': 'sender', 'domain': measuring.SENDER_DOMAIN, 'selector': 'bench', 'path': str(dkim_key),
                                       'signTransportDomain': False}},
             'zones': {'default': {'host': '127.0.0.1', 'port': sink_port, 'processes': 2, 'connections': 25,
                                   'connectionCache': {'ttl': 30, 'reuseCount': 1000}}}}))
