@@ -230,6 +230,7 @@ class ZoneMta:
     PACKAGE = '@zone-eu/zone-mta'
     VERSION = '3.12.0'
     # Gives the sink a name. Node.js refuses an IP address as the server name of TLS, and ZoneMTA then sends in clear text.
+    # The zone still needs its "host": without it, ZoneMTA reuses a connection only for the same recipient domain.
     PLUGIN = '''\
 exports.init = (app, done) => {
   app.addHook('sender:fetch', (delivery, next) => {
