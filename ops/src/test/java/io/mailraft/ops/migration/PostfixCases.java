@@ -269,8 +269,8 @@ final class PostfixCases {
               default_destination_concurrency_limit = 1
               default_destination_recipient_limit = 2
               queue_run_delay = 1s
-              minimal_backoff_time = 1s
-              maximal_backoff_time = 2s
+              minimal_backoff_time = 3s
+              maximal_backoff_time = 6s
               delay_warning_time = 2s
               ? table static, transport_maps key ANY, default_destination_concurrency_limit | to=slow@example.net messages=4 | one connection
               ? default_destination_recipient_limit | to=a@example.net,b@example.net,c@example.net largest | at most 2
@@ -282,8 +282,8 @@ final class PostfixCases {
               relayhost = %PLAIN%
               default_destination_rate_delay = 2s
               queue_run_delay = 1s
-              minimal_backoff_time = 1s
-              maximal_backoff_time = 1s
+              minimal_backoff_time = 3s
+              maximal_backoff_time = 3s
               maximal_queue_lifetime = 20s
               ? default_destination_rate_delay | messages=3 paced | with pauses
               ? maximal_queue_lifetime | to=later@example.net outcome=no | notice failed

@@ -94,7 +94,8 @@ final class PostfixConversionsTest {
           Supplier<String> result = rig.send(names.apply(probe.mail()), port, postfix::outcomes);
           verdicts.add(await(probe, result, text -> text.contains(probe.expected())));
           if (!verdicts.getLast().contains(probe.expected())) {
-            differences.add("%s%nPostfix:  %s%n".formatted(probe, verdicts.getLast()));
+            differences.add(
+                "%s%nPostfix:  %s%n%s".formatted(probe, verdicts.getLast(), postfix.log()));
           }
         }
       }

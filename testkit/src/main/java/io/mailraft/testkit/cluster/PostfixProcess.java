@@ -26,6 +26,9 @@ import java.util.stream.Collectors;
 /**
  * Debian's Postfix with its own settings and queue, for comparisons. Needs root. Postfix runs in a
  * mount namespace in which the name server of the test replaces that of the machine.
+ *
+ * <p>Do not set {@code minimal_backoff_time} below 3 s. A retry can otherwise begin while the SMTP
+ * client still locks the message, and Postfix then skips that message for up to five minutes.
  */
 public final class PostfixProcess implements AutoCloseable {
   private static final Path MASTER = Path.of("/usr/lib/postfix/sbin/master");
@@ -196,18 +199,23 @@ public final class PostfixProcess implements AutoCloseable {
         "Postfix has ended its attempts",
         () ->
             Objects.requireNonNull(directory.resolve("queue/active").toFile().list()).length == 0);
+    // Postfix would skip a message that its SMTP client has not unlocked yet.
+    String deferred = directory.resolve("queue/deferred").toString();
+    run("find", deferred, "-type", "f", "-exec", "flock", "{}", "true", ";");
     flushedChars = log().length();
-    Process flush =
-        new ProcessBuilder("/usr/sbin/postqueue", "-c", directory.toString(), "-f")
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(flush.getInputStream().readAllBytes(), UTF_8);
-    if (flush.waitFor() != 0) {
-      throw new IOException("postqueue has failed: " + output);
+    run("/usr/sbin/postqueue", "-c", directory.toString(), "-f");
+  }
+
+  private static void run(String... command) throws IOException, InterruptedException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    if (process.waitFor() != 0) {
+      throw new IOException(command[0] + " has failed: " + output);
     }
   }
 
-  private String log() {
+  /** Returns all that Postfix has logged so far. */
+  public String log() {
     try {
       return Files.exists(log) ? Files.readString(log, ISO_8859_1) : "";
     } catch (IOException e) {
