@@ -127,7 +127,7 @@ class ClientsTest {
               .redirectOutput(directory.resolve("log").toFile())
               .start();
       try {
-        Listener.await(() -> Files.exists(socket));
+        Listener.await(() -> accepts(socket));
         try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
           String session =
               """
@@ -224,6 +224,15 @@ class ClientsTest {
           "inet:" + address(listener));
       assertThat(listener.uploads.stored).hasSize(MESSAGES);
       Listener.await(() -> listener.events.openSessions.get() == 0);
+    }
+  }
+
+  /** The file of a socket exists before its server listens, so only a connection shows that. */
+  private static boolean accepts(Path socket) {
+    try (SocketChannel probe = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+      return probe.isConnected();
+    } catch (IOException _) {
+      return false;
     }
   }
 
