@@ -6,7 +6,7 @@
 
   <groupId>io.mailraft</groupId>
   <artifactId>mailraft</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Mailraft</name>
   <description>An outbound mail relay that runs as a cluster.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.mailraft</groupId>
     <artifactId>mailraft</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0-SNAPSHOT</version>
   </parent>
   <artifactId>mailraft-plugin-api</artifactId>
   <name>Mailraft: plugin-api</name>

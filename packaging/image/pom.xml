@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.mailraft</groupId>
     <artifactId>mailraft</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>mailraft-image</artifactId>
