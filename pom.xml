@@ -51,22 +51,22 @@
     <!-- The Corretto provider has one jar for each platform. If its library cannot be loaded, the JDK signs. -->
     <mailraft.native.classifier>linux-x86_64</mailraft.native.classifier>
 
-    <acme4j.version>4.0.0</acme4j.version>
+    <acme4j.version>5.1.0</acme4j.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <archunit.version>1.5.1</archunit.version>
-    <!-- No newer armeria-grpc resolves. -->
+    <!-- No newer armeria-protobuf resolves; armeria-grpc needs it. -->
     <armeria.version>1.43.1</armeria.version>
     <assertj.version>3.27.7</assertj.version>
     <axe-core.version>4.11.3</axe-core.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <!-- No newer jar for Linux resolves. -->
     <corretto-crypto-provider.version>2.5.0</corretto-crypto-provider.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <errorprone.version>2.54.0</errorprone.version>
     <fastcsv.version>4.4.1</fastcsv.version>
     <google-java-format.version>2.0.0</google-java-format.version>
-    <!-- No newer grpc-okhttp resolves. -->
-    <grpc.version>1.84.0</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <j2objc-annotations.version>3.1</j2objc-annotations.version>
@@ -117,7 +117,7 @@
     <deploy-plugin.version>3.2.0</deploy-plugin.version>
     <enforcer-plugin.version>3.8.0</enforcer-plugin.version>
     <exec-plugin.version>3.8.1</exec-plugin.version>
-    <extra-enforcer-rules.version>1.14.0</extra-enforcer-rules.version>
+    <extra-enforcer-rules.version>1.15.0</extra-enforcer-rules.version>
     <install-plugin.version>3.2.0</install-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <jib-plugin.version>3.5.4</jib-plugin.version>

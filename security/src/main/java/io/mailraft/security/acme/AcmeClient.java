@@ -46,6 +46,9 @@ final class AcmeClient implements AutoCloseable {
   /** A chain must fit into an entry of the key-value store. */
   private static final int BODY_BYTES_MAX = 128 << 10;
 
+  /** The time that acme4j needs to parse a Link field can grow with the square of its length. */
+  private static final int LINK_CHARS_MAX = 4 << 10;
+
   private static final BodyHandler<InputStream> WHOLE_BODY =
       BodyHandlers.limiting(
           _ -> BodySubscribers.mapping(BodySubscribers.ofByteArray(), ByteArrayInputStream::new),
@@ -126,6 +129,11 @@ final class AcmeClient implements AutoCloseable {
           httpConnector.createRequestBuilder(url).timeout(timeout.multipliedBy(2));
       body.accept(request);
       HttpResponse<InputStream> response = send(request.build());
+      if (String.join("", response.headers().allValues("Link")).length() > LINK_CHARS_MAX) {
+        throw new IOException(
+            "the Link fields from %s have more than %d characters"
+                .formatted(url.getHost(), LINK_CHARS_MAX));
+      }
       lastResponse = response;
       lastStatus = response.statusCode();
       retryAfter = getRetryAfter();

@@ -58,6 +58,23 @@ class AcmeClientTest {
   }
 
   @Test
+  void i13_long_links_are_not_parsed() throws IOException {
+    String problem = "{\"type\": \"urn:ietf:params:acme:error:rateLimited\"}";
+    String response =
+        """
+        HTTP/1.1 429 Too Many Requests\r
+        Content-Type: application/problem+json\r
+        Content-Length: %d\r
+        Link: <https://example.com/%s>;rel="help"\r
+        \r
+        %s\
+        """
+            .formatted(problem.length(), "a".repeat(5_000), problem);
+    assertThat(error(ServerSocketFactory.getDefault(), "http", response, AcmeClient.TIMEOUT))
+        .isEqualTo("the Link fields from localhost have more than 4096 characters");
+  }
+
+  @Test
   void an_unknown_authority_of_the_server_names_the_setting() throws IOException {
     ServerSocketFactory tls =
         TestAuthority.create("private").issue("localhost").context().getServerSocketFactory();
