@@ -3,8 +3,10 @@ package io.mailraft.ingress;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.ingress.http.mailgun.MailgunApi;
 import io.mailraft.ingress.http.resend.ResendApi;
 import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.ses.SesApi;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
@@ -40,6 +42,8 @@ public final class HttpApi implements AutoCloseable {
   private final V1Api v1;
   private final EventsApi events;
   private final ResendApi resend;
+  private final MailgunApi mailgun;
+  private final SesApi ses;
   private final SelfService selfService;
   private volatile boolean open;
 
@@ -79,6 +83,8 @@ public final class HttpApi implements AutoCloseable {
     v1 = new V1Api(shared, node.router(), suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
+    mailgun = new MailgunApi(shared);
+    ses = new SesApi(shared);
     selfService =
         new SelfService(
             shared,
@@ -97,6 +103,8 @@ public final class HttpApi implements AutoCloseable {
     v1.register(server, adminCalls);
     events.register(server);
     resend.register(server);
+    mailgun.register(server);
+    ses.register(server);
     KeyEndpoints.register(server, selfService);
     AccountEndpoint.register(server, shared, queue);
   }

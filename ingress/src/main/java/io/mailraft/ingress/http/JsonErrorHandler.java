@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -12,10 +13,13 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServerErrorHandler;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.mailraft.ingress.http.mailgun.MailgunErrors;
 import io.mailraft.ingress.http.resend.ResendErrors;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.ErrorFormat;
+import io.mailraft.ingress.http.ses.SesErrors;
 import io.mailraft.ingress.http.v1.ProblemDetails;
+import io.mailraft.mail.InputException;
 import io.mailraft.runtime.json.Json;
 import java.util.Locale;
 import java.util.Optional;
@@ -25,9 +29,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Handler of errors that occur outside of the API calls, such as unknown paths and rejected
- * requests. They have the format of the API at the requested path, and always the field {@code
- * statusCode}: Resend's library for Ruby takes any response without it for a success, also that to
- * a wrong base URL.
+ * requests. They have the format of the API at the requested path. Except for Mailgun and SES, they
+ * have the field {@code statusCode}: Resend's library for Ruby takes any response without it for a
+ * success, also that to a wrong base URL.
  */
 public final class JsonErrorHandler implements ServerErrorHandler {
   private static final Logger LOG = LoggerFactory.getLogger(JsonErrorHandler.class);
@@ -49,10 +53,29 @@ public final class JsonErrorHandler implements ServerErrorHandler {
     if (status.equals(HttpStatus.INTERNAL_SERVER_ERROR)) {
       LOG.debug("internal error of the HTTP server", cause);
     }
-    ErrorFormat format = format(path);
+    ErrorFormat format = format(headers == null ? HttpMethod.UNKNOWN : headers.method(), path);
     // Without headers, the request was not valid HTTP/1, or FramingCheck rejected it.
     ApiError apiError = ApiError.of(status, text(status, headers));
-    return AggregatedHttpResponse.of(status, format.mediaType(), body(format, apiError, path));
+    if (headers != null
+        && format.isPartialApi()
+        && (status.equals(HttpStatus.NOT_FOUND) || status.equals(HttpStatus.METHOD_NOT_ALLOWED))) {
+      apiError =
+          new ApiError(
+              HttpStatus.BAD_REQUEST,
+              ErrorFormat.UNSUPPORTED_CALL,
+              "Mailraft does not support the call %s %s; /v1/openapi.json lists all calls"
+                  .formatted(headers.method(), InputException.quoted(path)),
+              Optional.empty(),
+              Optional.empty());
+    }
+    return response(format, path, ResponseHeaders.builder(apiError.status()), apiError);
+  }
+
+  private static AggregatedHttpResponse response(
+      ErrorFormat format, String path, ResponseHeadersBuilder headers, ApiError apiError) {
+    format.addHeaders(apiError, headers);
+    return AggregatedHttpResponse.of(
+        headers.contentType(format.mediaType()).build(), body(format, apiError, path));
   }
 
   private static String text(HttpStatus status, @Nullable RequestHeaders headers) {
@@ -71,6 +94,9 @@ public final class JsonErrorHandler implements ServerErrorHandler {
   }
 
   private static HttpData body(ErrorFormat format, ApiError apiError, String path) {
+    if (format.isPartialApi()) {
+      return HttpData.wrap(format.body(apiError, path));
+    }
     ObjectNode body =
         Json.tree(format.document(apiError, path)).put("statusCode", apiError.status().code());
     if (format.equals(ErrorFormat.PLAIN) && apiError.status().equals(HttpStatus.NOT_FOUND)) {
@@ -85,7 +111,14 @@ public final class JsonErrorHandler implements ServerErrorHandler {
     return query < 0 ? headers.path() : headers.path().substring(0, query);
   }
 
-  private static ErrorFormat format(String path) {
+  private static ErrorFormat format(HttpMethod method, String path) {
+    Optional<SesErrors> ses = SesErrors.of(method, path);
+    if (ses.isPresent()) {
+      return ses.get();
+    }
+    if (MailgunErrors.covers(path)) {
+      return MailgunErrors.FORMAT;
+    }
     if (ProblemDetails.covers(path)) {
       return ProblemDetails.FORMAT;
     }
@@ -129,8 +162,10 @@ public final class JsonErrorHandler implements ServerErrorHandler {
 
   private static HttpResponse respond(
       String path, ResponseHeadersBuilder headers, ApiError apiError) {
-    ErrorFormat format = format(path);
-    return HttpResponse.of(
-        headers.contentType(format.mediaType()).build(), body(format, apiError, path));
+    HttpMethod method =
+        Optional.ofNullable(ServiceRequestContext.currentOrNull())
+            .map(ServiceRequestContext::method)
+            .orElse(HttpMethod.UNKNOWN);
+    return response(format(method, path), path, headers, apiError).toHttpResponse();
   }
 }

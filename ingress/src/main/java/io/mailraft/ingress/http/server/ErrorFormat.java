@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.server;
 
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,7 +23,21 @@ public interface ErrorFormat {
         }
       };
 
+  /** Code of the error for a call that another provider has, and Mailraft does not. */
+  String UNSUPPORTED_CALL = "UnsupportedCall";
+
   MediaType mediaType();
+
+  /** Adds the header fields that belong to an error in this format. */
+  default void addHeaders(ApiError apiError, ResponseHeadersBuilder headers) {}
+
+  /**
+   * Returns whether this is the format of another provider whose clients take 404 as a result, such
+   * as "the address is not suppressed". An unknown call then gets 400.
+   */
+  default boolean isPartialApi() {
+    return false;
+  }
 
   /**
    * Returns the body of an error, for {@link Json#of}.

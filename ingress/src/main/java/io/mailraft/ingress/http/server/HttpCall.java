@@ -210,8 +210,13 @@ public final class HttpCall {
 
   /** Sends a small JSON document. */
   public void json(HttpStatus status, Json.Value content) throws IOException {
+    respond(status, MediaType.JSON_UTF_8, bytes(content));
+  }
+
+  /** Sends a small document. */
+  public void respond(HttpStatus status, MediaType type, byte[] content) {
     beforeSuccess.run();
-    answer(ResponseHeaders.builder(status), MediaType.JSON_UTF_8, bytes(content));
+    answer(ResponseHeaders.builder(status), type, content);
   }
 
   /** Sets an action that runs before the response begins, unless the request fails. */
@@ -309,6 +314,7 @@ public final class HttpCall {
         .retryAfter()
         .ifPresent(
             after -> headers.set(HttpHeaderNames.RETRY_AFTER, String.valueOf(after.toSeconds())));
+    errors.addHeaders(apiError, headers);
     answer(headers, errors.mediaType(), errors.body(apiError, context.path()));
   }
 
