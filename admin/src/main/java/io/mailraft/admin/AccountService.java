@@ -278,7 +278,10 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
                   : accounts.addKey(request);
           AccountInfo account = withDomains(accounts.get(request.getAccount()));
           return added.toBuilder()
-              .setUsage(GeneratedCredentials.ofKey(account, added, config).text())
+              .setUsage(
+                  added.getKey().getSes()
+                      ? GeneratedCredentials.textOfSesKey(added, config)
+                      : GeneratedCredentials.ofKey(account, added, config).text())
               .build();
         });
   }

@@ -94,6 +94,7 @@ public final class PolicyModule implements AutoCloseable {
         new AccessControl(
             config.access(),
             queue.entries(),
+            secrets,
             new HookLogins(hooks::acquire, hooks::isLoaded),
             security.acme().identity(),
             context.tasks(),

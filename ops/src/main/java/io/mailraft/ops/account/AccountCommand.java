@@ -223,6 +223,7 @@ public final class AccountCommand extends AdminCommand {
             ConsoleText.Table keys =
                 new ConsoleText.Table(
                     "KEY",
+                    "KIND",
                     "NAME",
                     "ROLES",
                     "DOMAINS",
@@ -234,6 +235,7 @@ public final class AccountCommand extends AdminCommand {
             for (KeyInfo key : account.getKeysList()) {
               keys.row(
                   key.getId(),
+                  key.getSes() ? "SES" : "ordinary",
                   key.getName(),
                   roles(key.getRolesList()),
                   list(key.getDomainsList()),
@@ -430,12 +432,18 @@ public final class AccountCommand extends AdminCommand {
                 paramLabel = "PRIORITY",
                 description =
                     "Priority of messages that name none: high, normal or low (default: that of the account).")
-            Optional<Priority> priority)
+            Optional<Priority> priority,
+        @Option(
+                names = "--ses",
+                description =
+                    "Create an access key id and a secret for the SDKs of Amazon SES. Such a key works only with the SES API.")
+            boolean ses)
         throws AdminException {
       AddKeyRequest request =
           AddKeyRequest.newBuilder()
               .setAccount(account)
               .setName(name.orElse(""))
+              .setSes(ses)
               .addAllDomains(AccountOptions.withoutEmpty(domains))
               .addAllNetworks(AccountOptions.withoutEmpty(networks))
               .addAllRoles(
@@ -446,8 +454,25 @@ public final class AccountCommand extends AdminCommand {
               .setUntilMillis(expiry.map(Expiry::untilMillis).orElse(0L))
               .build();
       AddKeyResponse key = rpc(AccountsGrpc.getAddKeyMethod(), request);
+      if (ses && !key.getKey().getSes()) {
+        return removeOrdinary(account, key.getKey().getId());
+      }
       output(key, out -> out.println(key.getUsage().stripTrailing()));
       return 0;
+    }
+
+    /** Removes the ordinary key that version 0.1.0 creates, because it ignores the kind. */
+    private int removeOrdinary(String account, String id) throws AdminException {
+      err().println("this node does not support SES keys; upgrade all nodes first");
+      err().println("removing the ordinary key " + id + ", which the node has created instead");
+      RemoveKeyRequest request =
+          RemoveKeyRequest.newBuilder()
+              .setAccount(account)
+              .setId(id)
+              .setReason("an SES key was requested")
+              .build();
+      var _ = rpc(AccountsGrpc.getRemoveKeyMethod(), request);
+      return 1;
     }
 
     @Command(

@@ -18,6 +18,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.flow.AccountIds;
@@ -25,6 +26,7 @@ import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.account.AccountException.Reason;
+import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -77,6 +79,7 @@ public final class AccountStore {
 
   private final KeyValueStore entries;
   private final ClusterAccounts accounts;
+  private final SesKeys sesKeys;
   private final Supplier<Stream<Account>> known;
   private final Predicate<String> inUsersFile;
   private final InstantSource clock;
@@ -90,6 +93,7 @@ public final class AccountStore {
   public AccountStore(
       KeyValueStore entries,
       ClusterAccounts accounts,
+      SesKeys sesKeys,
       Supplier<Stream<Account>> known,
       Predicate<String> inUsersFile,
       InstantSource clock) {
@@ -97,6 +101,7 @@ public final class AccountStore {
     this.known = known;
     this.entries = entries;
     this.accounts = accounts;
+    this.sesKeys = sesKeys;
     this.clock = clock;
   }
 
@@ -231,6 +236,14 @@ public final class AccountStore {
   }
 
   void edit(String name, Edit edit) throws AccountException, QueueException {
+    edit(name, List.of(), edit);
+  }
+
+  /**
+   * @param others changes that are written together with the account
+   */
+  private void edit(String name, List<EntryChange> others, Edit edit)
+      throws AccountException, QueueException {
     // Also writes an unchanged value, because the replica of this node can be behind.
     entries.commit(() -> {
       Optional<Row<StoredAccount>> row = row(name);
@@ -238,7 +251,12 @@ public final class AccountStore {
       if (next.getSerializedSize() > KeyValueStore.VALUE_MAX) {
         throw invalid("the account has too many limits and keys");
       }
-      return List.of(ClusterAccounts.NAMESPACE.put(name, next, row.map(Row::revision).orElse(0L)));
+      List<EntryChange> changes = new ArrayList<>();
+      changes.add(ClusterAccounts.NAMESPACE.put(name, next, row.map(Row::revision).orElse(0L)));
+      changes.addAll(others);
+      row.ifPresent(
+          old -> changes.addAll(sesKeys.deletions(old.value().getInfo(), next.getInfo())));
+      return changes;
     });
     accounts.awaitCurrent();
   }
@@ -423,11 +441,22 @@ public final class AccountStore {
   public void remove(String name) throws AccountException, QueueException {
     entries.commit(() -> {
       List<EntryChange> changes = new ArrayList<>();
-      changes.add(row(name).orElseThrow(() -> unknown(name)).deletion());
+      Row<StoredAccount> account = row(name).orElseThrow(() -> unknown(name));
+      changes.add(account.deletion());
+      changes.addAll(sesKeys.deletions(readable(account), AccountInfo.getDefaultInstance()));
       entries.get(USE, name).ifPresent(use -> changes.add(use.deletion()));
       return changes;
     });
     accounts.awaitCurrent();
+  }
+
+  /** Returns the settings of an account; none if its row is damaged, so that it can be removed. */
+  private static AccountInfo readable(Row<StoredAccount> row) {
+    try {
+      return row.value().getInfo();
+    } catch (UnreadableEntryException _) {
+      return AccountInfo.getDefaultInstance();
+    }
   }
 
   /**
@@ -435,8 +464,10 @@ public final class AccountStore {
    *
    * @throws AccountException if a value is invalid, or there is no such account
    * @throws QueueException if the result is unknown after a timeout
+   * @throws SecretsUnavailableException if another node could not decrypt the secret of an SES key
    */
-  public AddKeyResponse addKey(AddKeyRequest request) throws AccountException, QueueException {
+  public AddKeyResponse addKey(AddKeyRequest request)
+      throws AccountException, QueueException, SecretsUnavailableException {
     return addKey(request, List.of(), (_, _) -> {});
   }
 
@@ -445,7 +476,7 @@ public final class AccountStore {
    * the creator.
    */
   public AddKeyResponse addKey(AddKeyRequest request, Account caller)
-      throws AccountException, QueueException {
+      throws AccountException, QueueException, SecretsUnavailableException {
     boolean own = caller.keyId().isPresent() && caller.name().equals(request.getAccount());
     return addKey(request, own ? new OwnKeys(this).lineage(caller) : List.of(), (_, _) -> {});
   }
@@ -481,16 +512,18 @@ public final class AccountStore {
   }
 
   AddKeyResponse addKey(AddKeyRequest request, List<String> createdBy, KeyCheck condition)
-      throws AccountException, QueueException {
+      throws AccountException, QueueException, SecretsUnavailableException {
     ApiKey key = ApiKey.create(random);
     KeyInfo info =
         checked(request)
             .setId(key.id())
+            .setSes(request.getSes())
             .addAllCreatedBy(createdBy)
             .setCreatedMillis(clock.millis())
             .build();
     edit(
         request.getAccount(),
+        info.getSes() ? List.of(sesKeys.creation(key)) : List.of(),
         current -> {
           condition.check(current, info);
           StoredAccount.Builder next =
@@ -506,7 +539,7 @@ public final class AccountStore {
                     + " choose another role, or first give it to the account with \"mailraft account set\"");
           }
           next.getInfoBuilder().addKeys(info);
-          return next.putKeyHashes(key.id(), key.hash()).build();
+          return (info.getSes() ? next : next.putKeyHashes(key.id(), key.hash())).build();
         });
     return AddKeyResponse.newBuilder().setKey(info).setSecret(key.text()).build();
   }

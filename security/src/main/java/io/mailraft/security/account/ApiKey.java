@@ -11,8 +11,8 @@ import java.security.SecureRandom;
 import java.util.Optional;
 
 /**
- * API key, like {@code mr_7kq2m4xw9d_...}. Only its hash is stored. A fast hash is sufficient,
- * because nobody can guess 168 random bits.
+ * API key, like {@code mr_7kq2m4xw9d_...}. Only its hash is stored, except for {@link SesKeys}. A
+ * fast hash is sufficient, because nobody can guess 168 random bits.
  *
  * @param id first part, which is not secret
  * @param text complete key, as clients send it
@@ -28,6 +28,9 @@ public record ApiKey(String id, String text) {
   private static final Pattern FORM =
       Pattern.compile(
           "(%s[%s]{%d})_[%2$s]{%d}".formatted(PREFIX, ALPHABET, ID_CHARS, SECRET_CHARS));
+
+  private static final Pattern ID =
+      Pattern.compile("%s[%s]{%d}".formatted(PREFIX, ALPHABET, ID_CHARS));
 
   /** Creates a random key. */
   static ApiKey create(SecureRandom random) {
@@ -56,6 +59,11 @@ public record ApiKey(String id, String text) {
     return matcher.matches()
         ? Optional.of(new ApiKey(requireNonNull(matcher.group(1)), text))
         : Optional.empty();
+  }
+
+  /** Returns whether a text has the form of the id of a key. */
+  public static boolean isId(String text) {
+    return ID.matches(text);
   }
 
   /** Returns a text in which each key is cut to its id. */

@@ -33,7 +33,7 @@ public record ClusterAccount(
    * API key.
    *
    * @param account the account after a login with the key
-   * @param hash hash of the complete key
+   * @param hash hash of the complete key; empty for an SES key, so that no text matches it
    */
   record Key(Account account, ByteString hash) {}
 

@@ -40,6 +40,18 @@ public record GeneratedCredentials(
         config);
   }
 
+  /** Returns the text for the terminal with the settings of an AWS SDK for a new SES key. */
+  public static String textOfSesKey(AddKeyResponse added, MailraftConfig config) {
+    return """
+    AWS_ACCESS_KEY_ID=%s
+    AWS_SECRET_ACCESS_KEY=%s
+    AWS_REGION=us-east-1
+    AWS_ENDPOINT_URL_SES=%3$s
+    AWS_ENDPOINT_URL_SESV2=%3$s
+    """
+        .formatted(added.getKey().getId(), added.getSecret(), url(config, config.http()));
+  }
+
   /** Returns the URL of the web console and the admin API of a node, without a path. */
   public static String url(MailraftConfig config) {
     return url(config, config.consoleListener().orElse(config.http()));

@@ -13,6 +13,7 @@ import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.security.account.AccountException.Reason;
+import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,14 +56,16 @@ public final class OwnKeys {
    * Creates a key. By default, it can only send, and has the expiry, priority and bindings of the
    * caller's key.
    *
+   * @param ses whether it is an SES key
    * @param keysMax number of keys that the account can have afterwards
    */
-  public AddKeyResponse add(Account caller, Values values, int keysMax)
-      throws AccountException, QueueException {
+  public AddKeyResponse add(Account caller, Values values, boolean ses, int keysMax)
+      throws AccountException, QueueException, SecretsUnavailableException {
     KeyInfo own = new Login(caller, store.get(caller.name())).key;
     AddKeyRequest request =
         AddKeyRequest.newBuilder()
             .setAccount(caller.name())
+            .setSes(ses)
             .setName(values.name().orElse(""))
             .addAllRoles(values.roles().orElse(List.of(Role.SEND)))
             .setUntilMillis(values.untilMillis().orElse(own.getUntilMillis()))

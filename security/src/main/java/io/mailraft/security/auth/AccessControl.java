@@ -9,6 +9,8 @@ import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.ExpiringKeys;
 import io.mailraft.security.account.LastLogins;
+import io.mailraft.security.account.SesKeys;
+import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
@@ -22,6 +24,7 @@ public final class AccessControl implements AutoCloseable {
   private final PeriodicTasks tasks;
   private final ClusterAccounts cluster;
   private final AccountStore accounts;
+  private final SesKeys sesKeys;
   private final LastLogins lastLogins;
   private final ExpiringKeys expiringKeys;
 
@@ -33,6 +36,7 @@ public final class AccessControl implements AutoCloseable {
    * Reads the users file, if there is one.
    *
    * @param entries store with the accounts of the cluster
+   * @param secrets encrypts the secrets of SES keys
    * @param plugins logins that hooks of the cluster document check
    * @param acme certificate that the cluster orders
    * @throws IOException if the file is invalid or unreadable; the message names file and line
@@ -40,6 +44,7 @@ public final class AccessControl implements AutoCloseable {
   public AccessControl(
       AccessConfig config,
       KeyValueStore entries,
+      SecretStore secrets,
       PluginLogins plugins,
       TlsIdentity acme,
       PeriodicTasks tasks,
@@ -53,9 +58,15 @@ public final class AccessControl implements AutoCloseable {
     this.authenticator =
         new Authenticator(config, watcher, cluster, plugins, clock, System::nanoTime);
 
+    this.sesKeys = new SesKeys(entries, secrets);
     this.accounts =
         new AccountStore(
-            entries, cluster, authenticator::accounts, authenticator::isInUsersFile, clock);
+            entries,
+            cluster,
+            sesKeys,
+            authenticator::accounts,
+            authenticator::isInUsersFile,
+            clock);
 
     this.lastLogins = new LastLogins(entries, cluster, clock);
     this.expiringKeys = new ExpiringKeys(cluster, entries);
@@ -81,6 +92,11 @@ public final class AccessControl implements AutoCloseable {
   /** Returns the store of the cluster's accounts. */
   public AccountStore accounts() {
     return accounts;
+  }
+
+  /** Returns the secrets of the SES keys. */
+  public SesKeys sesKeys() {
+    return sesKeys;
   }
 
   /** Returns whether there are accounts, in the cluster, in the users file or behind a hook. */

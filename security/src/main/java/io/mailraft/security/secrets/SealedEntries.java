@@ -58,8 +58,13 @@ public final class SealedEntries<T extends MessageLite> {
           StoredAcmeKey::getPrivateKey,
           (key, secret) -> key.toBuilder().setPrivateKey(secret).build());
 
+  /** Secrets of SES keys, by the id of the key. */
+  public static final SealedEntries<SealedSecret> SES_KEY =
+      new SealedEntries<>(
+          "ses-keys", "SES key ", SealedSecret.parser(), value -> value, (_, secret) -> secret);
+
   private static final List<SealedEntries<?>> ALL =
-      List.of(SECRET, DKIM_KEY, PROVIDED_DKIM_KEY, ACCOUNT_WEBHOOK, ACME_KEY);
+      List.of(SECRET, DKIM_KEY, PROVIDED_DKIM_KEY, ACCOUNT_WEBHOOK, ACME_KEY, SES_KEY);
 
   private static final Logger LOG = LoggerFactory.getLogger(SealedEntries.class);
 

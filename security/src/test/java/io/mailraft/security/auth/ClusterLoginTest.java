@@ -19,6 +19,10 @@ import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
+import io.mailraft.security.account.SesKeys;
+import io.mailraft.security.secrets.SecretStore;
+import io.mailraft.security.secrets.SecretsKey;
+import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,6 +52,7 @@ class ClusterLoginTest extends AuthenticatorCase {
   private static final AtomicInteger NAMES = new AtomicInteger();
   private static Queue queue;
   private static ClusterAccounts cluster;
+  private static SesKeys sesKeys;
 
   private final AtomicLong nowMillis = new AtomicLong(System.currentTimeMillis());
   private AccountStore store;
@@ -85,6 +90,10 @@ class ClusterLoginTest extends AuthenticatorCase {
   static void startQueue(@TempDir Path data) throws Exception {
     queue = LoneQueue.start(data);
     cluster = new ClusterAccounts(queue.entries());
+    SecretsKey key = SecretsKey.open(data.resolve("secrets.key"));
+    SecretsKeyAgreement agreement =
+        new SecretsKeyAgreement("n1", key, false, queue.entries(), List::of);
+    sesKeys = new SesKeys(queue.entries(), new SecretStore(key, agreement, queue.entries()));
     cluster.start();
     Await.until(TIMEOUT, "the accounts are read", cluster::isReady);
   }
@@ -97,7 +106,9 @@ class ClusterLoginTest extends AuthenticatorCase {
 
   @BeforeEach
   void start() throws IOException {
-    store = new AccountStore(queue.entries(), cluster, cluster::accounts, _ -> false, this::now);
+    store =
+        new AccountStore(
+            queue.entries(), cluster, sesKeys, cluster::accounts, _ -> false, this::now);
     name = "account" + NAMES.incrementAndGet();
     authenticator = authenticator(Optional.empty(), new SmtpHook(true));
   }

@@ -82,12 +82,12 @@ function Creations({ account, id, keep, onKeep }) {
 }
 
 function NewKeyButton({ account, onDone }) {
-  const [secret, setSecret] = useState();
-  const { form, field, done } = useForm({ name: "", role: "SEND", domains: "", networks: "", date: "" }, (created) => {
-    setSecret(created.secret);
+  const [created, setCreated] = useState();
+  const { form, field, done } = useForm({ name: "", role: "SEND", domains: "", networks: "", date: "", ses: false }, (response) => {
+    setCreated(response);
     onDone();
   });
-  const add = () => post(paths.accountKeys(account), { name: form.name, roles: [form.role], domains: list(form.domains), networks: list(form.networks), untilMillis: endOf(form.date) });
+  const add = () => post(paths.accountKeys(account), { name: form.name, roles: [form.role], domains: list(form.domains), networks: list(form.networks), untilMillis: endOf(form.date), ...(form.ses && { ses: true }) });
   return html`
     <${DialogButton} text="New key" title="New API key" submit="Create key" tone="small" action=${add} onDone=${done}>
       <${Field} label="Purpose" ...${field("name")} maxlength="100" required autofocus />
@@ -95,8 +95,14 @@ function NewKeyButton({ account, onDone }) {
       <${Field} label="Only these domains" hint="Empty: those of the account" ...${field("domains")} />
       <${Field} label="Only these networks" hint="Like 192.0.2.0/24; empty: those of the account" ...${field("networks")} />
       <${Field} label="Last day" type="date" hint="Empty: the key does not expire" ...${field("date")} />
+      <${Check} label="SES key: only for the SDKs of Amazon SES" ...${field("ses")} />
     <//>
-    ${secret && html`<${SecretDialog} title="New API key" value=${secret} onClose=${() => setSecret(undefined)}>The key is also a password for SMTP.<//>`}
+    ${created &&
+    html`
+      <${SecretDialog} title=${created.key.ses ? "New SES key" : "New API key"} value=${created.secret} onClose=${() => setCreated(undefined)}>
+        ${created.key.ses ? html`This is the secret access key. The access key id is <code>${created.key.id}</code>.` : "The key is also a password for SMTP."}
+      <//>
+    `}
   `;
 }
 
@@ -112,7 +118,7 @@ export const Keys = ({ account, onChange }) => html`
               ${account.keys.map(
                 (key) => html`
                   <tr key=${key.id}>
-                    <th><code>${key.id}</code></th>
+                    <th><code>${key.id}</code>${key.ses && " (SES)"}</th>
                     <td><${Text} value=${key.name} /></td>
                     <td>${roleNames(key.roles)}</td>
                     <td>${[...key.domains, ...key.networks].join(", ")}</td>

@@ -18,6 +18,7 @@ import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.OwnKeys;
+import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -61,7 +62,15 @@ public final class KeyEndpoints {
 
   private void add(HttpCall exchange, Account account)
       throws IOException, QueueException, AccountException {
-    AddKeyResponse added = keys.add(account, values(exchange), calls.limits().keysMax());
+    SelfService.Fields fields =
+        calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks", "ses");
+    AddKeyResponse added;
+    try {
+      added = keys.add(account, values(fields), fields.flag("ses"), calls.limits().keysMax());
+    } catch (SecretsUnavailableException e) {
+      // The cause names nodes and keys of the cluster.
+      throw new QueueException(QueueException.Reason.BUSY, "SES keys cannot be stored now", e);
+    }
     calls.audit(exchange, account, "add own key", describe(added.getKey()));
     exchange.json(
         HttpStatus.CREATED, Json.of(json(added.getKey()).put("secret", added.getSecret())));
@@ -69,7 +78,9 @@ public final class KeyEndpoints {
 
   private void change(HttpCall exchange, Account account)
       throws IOException, QueueException, AccountException {
-    KeyInfo changed = keys.change(account, exchange.path("id"), values(exchange));
+    SelfService.Fields fields =
+        calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks");
+    KeyInfo changed = keys.change(account, exchange.path("id"), values(fields));
     calls.audit(exchange, account, "change own key", describe(changed));
     exchange.json(HttpStatus.OK, Json.of(json(changed)));
   }
@@ -93,9 +104,7 @@ public final class KeyEndpoints {
         HttpStatus.OK, Json.of(Map.of("removed", 1, keep ? "kept" : "alsoRemoved", created)));
   }
 
-  private OwnKeys.Values values(HttpCall exchange) throws IOException {
-    SelfService.Fields fields =
-        calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks");
+  private static OwnKeys.Values values(SelfService.Fields fields) throws InputException {
     Optional<List<Role>> roles = fields.list("roles", ROLES.size(), KeyEndpoints::role);
     if (roles.filter(List::isEmpty).isPresent()) {
       throw InputException.field("roles", "must have at least one role");
@@ -132,7 +141,7 @@ public final class KeyEndpoints {
   }
 
   private static String describe(KeyInfo key) {
-    return "key "
+    return (key.getSes() ? "SES key " : "key ")
         + key.getId()
         + " with roles "
         + key.getRolesList().stream().map(KeyEndpoints::name).toList();
@@ -145,6 +154,9 @@ public final class KeyEndpoints {
     key.getDomainsList().forEach(json.putArray("domains")::add);
     key.getNetworksList().forEach(json.putArray("networks")::add);
     key.getHasCreatedList().forEach(json.putArray("hasCreated")::add);
+    if (key.getSes()) {
+      json.put("ses", true);
+    }
     if (key.getCreatedByCount() > 0) {
       json.put("createdBy", key.getCreatedByList().getLast());
     }

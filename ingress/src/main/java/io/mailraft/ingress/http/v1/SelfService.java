@@ -234,6 +234,15 @@ public final class SelfService {
       return value == null ? Optional.empty() : Optional.of(parse(name, value, parser));
     }
 
+    /** Returns a field with a boolean; false if it is missing. */
+    boolean flag(String name) throws InputException {
+      JsonNode value = values.get(name);
+      if (value != null && !value.isBoolean()) {
+        throw InputException.field(name, "must be true or false");
+      }
+      return value != null && value.booleanValue();
+    }
+
     /** Returns a field with an array of strings, without duplicates; empty if it is missing. */
     public <T> Optional<List<T>> list(String name, int countMax, Function<String, T> parser)
         throws InputException {
