@@ -53,7 +53,11 @@ public record WebhookConfig(
     /** One JSON event for each request, with the headers and signatures of Resend. */
     RESEND,
     /** One JSON object for each bounce or complaint, as the bounce API of listmonk expects it. */
-    LISTMONK;
+    LISTMONK,
+    /** One JSON event for each request, with the signature of Mailgun. */
+    MAILGUN,
+    /** One event of Amazon SES for each request, in an unsigned notification of Amazon SNS. */
+    SES;
 
     /** Returns the header fields that the events of an endpoint with this format need. */
     public List<String> headerFields(List<String> requested) {

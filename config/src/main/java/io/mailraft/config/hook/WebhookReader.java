@@ -49,6 +49,11 @@ public final class WebhookReader {
   private static final Pattern NAME = Pattern.compile("[a-z0-9_-]{1,63}");
   private static final Set<String> OWN_HEADERS =
       Set.of("webhook-id", "webhook-timestamp", "webhook-signature");
+
+  /** Formats whose applications check no signature. */
+  private static final Set<Format> UNSIGNED_FORMATS =
+      Set.of(Format.ZONEMTA, Format.LISTMONK, Format.SES);
+
   private static final URI NO_URL = URI.create("http://invalid/");
 
   private WebhookReader() {}
@@ -113,6 +118,9 @@ public final class WebhookReader {
     if (section.isMappingOrAbsent()) {
       checkKeys(section, format);
     }
+    if (format == Format.MAILGUN && endpoint.secrets().size() > 1) {
+      section.refuse("secret", "format: mailgun has only one signature; give one secret");
+    }
     section.end();
     return endpoint;
   }
@@ -127,7 +135,7 @@ public final class WebhookReader {
     if (!section.has("url")) {
       section.refuse("url", "missing; give the URL that receives the events");
     }
-    if (!section.has("secret") && format != Format.ZONEMTA && format != Format.LISTMONK) {
+    if (!section.has("secret") && !UNSIGNED_FORMATS.contains(format)) {
       section.refuse(
           "secret",
           "missing; give the name of a stored secret, with which the application checks that a"

@@ -20,7 +20,10 @@ public final class DocumentKeys {
    * it, have at least its level, and need no entry of their own. While the cluster has older nodes,
    * a document that uses one of them is refused.
    */
-  private static final Map<String, Integer> SINCE = Map.ofEntries();
+  private static final Map<String, Integer> SINCE =
+      Map.ofEntries(
+          Map.entry("webhooks.endpoints.*.format=mailgun", 1),
+          Map.entry("webhooks.endpoints.*.format=ses", 1));
 
   /** Highest format level that a key or value of this version requires. */
   public static final int LEVEL = SINCE.values().stream().max(Integer::compare).orElse(0);

@@ -193,7 +193,7 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
         .findFirst()
         .orElseThrow(() ->
             new IllegalArgumentException(
-                "unknown format; expected standard, resend, listmonk or zonemta"));
+                "unknown format; expected standard, resend, mailgun, ses, listmonk or zonemta"));
   }
 
   /** Returns the header fields that the endpoints of an account ask for. Does not block. */
@@ -426,7 +426,10 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
               + WebhookReader.HEADER_FIELDS_MAX
               + " different header fields");
     }
-    write(NAMESPACE.put(key, webhook, revision));
+    write(
+        NAMESPACE.put(key, webhook, revision).toBuilder()
+            .setMailgunOrSesWebhook(format == Format.MAILGUN || format == Format.SES)
+            .build());
   }
 
   private void write(EntryChange change) throws QueueException {

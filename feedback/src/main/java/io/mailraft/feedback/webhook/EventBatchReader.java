@@ -131,8 +131,7 @@ final class EventBatchReader implements AutoCloseable {
   }
 
   private Optional<RequestFormat.Entry> encode(StreamPage.Item item) {
-    return RequestFormat.includes(endpoint.format(), item.event().what().getKind())
-            && selector.matches(item.event())
+    return RequestFormat.includes(endpoint.format(), item.event()) && selector.matches(item.event())
         ? Optional.of(format.encode(endpoint, item))
         : Optional.empty();
   }

@@ -6,12 +6,16 @@ import com.linecorp.armeria.common.QueryParams;
 import io.mailraft.api.EventNames;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.api.log.AddClusterEvent;
+import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.EventKind;
+import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.hook.WebhookConfig;
+import io.mailraft.ingress.http.mailgun.MailgunEvents;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.runtime.json.Json;
@@ -19,15 +23,19 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
- * Formats of requests: Standard Webhooks, the form that ZoneMTA sends for each bounce, Resend's
- * events, and listmonk's bounces.
+ * Formats of requests: Standard Webhooks, the form that ZoneMTA sends for each bounce, the events
+ * of Resend, Mailgun and Amazon SES, and listmonk's bounces.
  */
 final class RequestFormat {
   private static final String ID_PREFIX = "msg_";
   private static final int ID_BYTES = 16;
   private static final int SEQ_DIGITS = 3;
+
+  /** Recipients in the event of a whole message. Resend accepts no more. */
+  private static final int RECIPIENTS_MAX = 150;
 
   private final EventJson events;
 
@@ -65,12 +73,15 @@ final class RequestFormat {
   }
 
   /** Returns whether a format has requests for an event. */
-  static boolean includes(WebhookConfig.Format format, EventKind kind) {
+  static boolean includes(WebhookConfig.Format format, MessageEvent event) {
+    EventKind kind = event.what().getKind();
     return switch (format) {
       case STANDARD -> true;
       case RESEND -> ResendEvents.includes(kind);
+      case MAILGUN -> MailgunEvents.includes(event);
+      case SES -> SesEvents.includes(event);
       case LISTMONK ->
-          kind == EventKind.EVENT_COMPLAINED || includes(WebhookConfig.Format.ZONEMTA, kind);
+          kind == EventKind.EVENT_COMPLAINED || includes(WebhookConfig.Format.ZONEMTA, event);
       case ZONEMTA ->
           kind == EventKind.EVENT_BOUNCED
               || kind == EventKind.EVENT_EXPIRED
@@ -89,7 +100,12 @@ final class RequestFormat {
               Json.bytes(
                   json -> events.write(json, item.event(), item.id(), endpoint.headerFields()));
           case LISTMONK -> ListmonkBounces.of(item.event());
-          case RESEND -> ResendEvents.of(item.event(), history);
+          case RESEND ->
+              ResendEvents.of(item.event(), history.recipients(item.event(), RECIPIENTS_MAX));
+          case MAILGUN -> mailgun(item.event(), item.id(), history.recipients(item.event(), 1));
+          case SES ->
+              SesEvents.of(
+                  item.event(), id(item.id()), history.recipients(item.event(), RECIPIENTS_MAX));
           case ZONEMTA ->
               form(
                   item.event().message().id().toString(),
@@ -123,39 +139,55 @@ final class RequestFormat {
 
   /** Returns a request with an invented event, which an operator uses for a test. */
   static WebhookRequest sample(WebhookConfig.Format format, Instant now) {
-    Entry event =
+    MessageEvent delivery = sampleDelivery(now);
+    List<String> recipients = List.of(delivery.recipient());
+    Entry standard = sampleEvent(now);
+    String id = standard.id();
+    byte[] body =
         switch (format) {
-          case STANDARD -> sampleEvent(now);
-          case LISTMONK ->
-              new Entry(
-                  Long.toHexString(now.toEpochMilli()) + "-test",
-                  0,
-                  now.toEpochMilli(),
-                  Subject.TEST,
-                  ListmonkBounces.sample());
-          case RESEND ->
-              new Entry(
-                  Long.toHexString(now.toEpochMilli()) + "-test",
-                  0,
-                  now.toEpochMilli(),
-                  Subject.TEST,
-                  ResendEvents.sample(now));
+          case STANDARD -> standard.body();
+          case LISTMONK -> ListmonkBounces.sample();
+          case RESEND -> ResendEvents.of(delivery, recipients);
+          case MAILGUN -> mailgun(delivery, id, recipients);
+          case SES -> SesEvents.of(delivery, id(id), recipients);
           case ZONEMTA ->
-              new Entry(
-                  Long.toHexString(now.toEpochMilli()) + "-test",
-                  0,
+              form(
+                  "000000000000000000",
+                  "recipient@example.com",
+                  1,
+                  "sender@example.com",
+                  "other",
                   now.toEpochMilli(),
-                  Subject.TEST,
-                  form(
-                      "000000000000000000",
-                      "recipient@example.com",
-                      1,
-                      "sender@example.com",
-                      "other",
-                      now.toEpochMilli(),
-                      "550 5.0.0 Test of the webhook, not a bounce"));
+                  "550 5.0.0 Test of the webhook, not a bounce");
         };
-    return requests(format, List.of(event), id(event.id())).getFirst();
+    Entry event = new Entry(id, 0, now.toEpochMilli(), Subject.TEST, body);
+    return requests(format, List.of(event), id(id)).getFirst();
+  }
+
+  /** Returns an invented delivery, for formats that have no type for tests. */
+  private static MessageEvent sampleDelivery(Instant now) {
+    Envelope envelope =
+        Envelope.newBuilder()
+            .setSender("sender@example.com")
+            .setSubject("Test of the webhook")
+            .setMessageId("<test@example.com>")
+            .setAcceptedMillis(now.toEpochMilli())
+            .build();
+    return new MessageEvent(
+        new MessageSummary(new MessageId(0, 0), envelope, 0, 1, OptionalLong.empty()),
+        "",
+        "recipient@example.com",
+        StoredEvent.newBuilder()
+            .setKind(EventKind.EVENT_DELIVERED)
+            .setStampMillis(now.toEpochMilli())
+            .setSeq(1)
+            .setReply("250 2.0.0 Test of the webhook")
+            .build());
+  }
+
+  private static byte[] mailgun(MessageEvent event, String id, List<String> recipients) {
+    return Json.bytes(
+        Json.of(MailgunEvents.item(event, id, event.what().getStampMillis(), recipients)));
   }
 
   /** Returns an event of the type test. */
@@ -186,7 +218,7 @@ final class RequestFormat {
       WebhookConfig.Format format, List<Entry> entries, String batchId) {
     return switch (format) {
       case STANDARD -> List.of(new WebhookRequest(batchId, MediaType.JSON, body(entries)));
-      case RESEND, LISTMONK ->
+      case RESEND, MAILGUN, SES, LISTMONK ->
           entries.stream()
               .map(entry -> new WebhookRequest(id(entry.id()), MediaType.JSON, entry.body()))
               .toList();

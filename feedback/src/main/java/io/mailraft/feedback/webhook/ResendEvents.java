@@ -5,7 +5,6 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.queue.model.MessageEvent;
-import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.runtime.json.Json;
 import java.time.Instant;
 import java.util.List;
@@ -33,9 +32,6 @@ final class ResendEvents {
           EventKind.EVENT_COMPLAINED,
           "email.complained");
 
-  /** Recipients in the event of a whole message. Resend accepts no more. */
-  private static final int RECIPIENTS_MAX = 150;
-
   private ResendEvents() {}
 
   static boolean includes(EventKind kind) {
@@ -43,15 +39,8 @@ final class ResendEvents {
   }
 
   /** Returns the body of the request for an event of a kind that Resend has. */
-  static byte[] of(MessageEvent event, MessageHistory history) {
+  static byte[] of(MessageEvent event, List<String> recipients) {
     Envelope envelope = event.message().envelope();
-    List<String> recipients =
-        event.recipient().isEmpty()
-            ? history.deliveries(event.message().id(), 1, RECIPIENTS_MAX).stream()
-                .filter(listed -> !listed.delivery().getCopy())
-                .map(listed -> listed.delivery().getAddress())
-                .toList()
-            : List.of(event.recipient());
     ObjectNode data = data(event.message().id().toString(), envelope, recipients);
     String type = Objects.requireNonNull(TYPES.get(event.what().getKind()));
     String reply = event.what().getReply();
@@ -77,22 +66,8 @@ final class ResendEvents {
     return body(type, event.what().getStampMillis(), data);
   }
 
-  /** Returns an invented event, which an operator uses for a test. */
-  static byte[] sample(Instant now) {
-    Envelope envelope =
-        Envelope.newBuilder()
-            .setSender("sender@example.com")
-            .setSubject("Test of the webhook")
-            .setMessageId("<test@example.com>")
-            .setAcceptedMillis(now.toEpochMilli())
-            .build();
-    return body(
-        "email.delivered",
-        now.toEpochMilli(),
-        data("000000000000000000", envelope, List.of("recipient@example.com")));
-  }
-
-  private static String subType(ReplyCategory category) {
+  /** Returns the name of a category in the bounces of Resend and of Amazon SES. */
+  static String subType(ReplyCategory category) {
     return switch (category) {
       case MAILBOX_FULL -> "MailboxFull";
       case MESSAGE_TOO_LARGE -> "MessageTooLarge";

@@ -135,7 +135,7 @@ public final class WebhookClient implements AutoCloseable {
     String problem;
     try {
       HttpRequest signed =
-          HttpRequest.of(headers(endpoint, request), HttpData.wrap(request.body()));
+          HttpRequest.of(headers(endpoint, request), HttpData.wrap(body(endpoint, request)));
       return send(endpoint, signed, start);
     } catch (IOException e) {
       problem = String.valueOf(e.getMessage());
@@ -158,6 +158,20 @@ public final class WebhookClient implements AutoCloseable {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
+  private byte[] body(WebhookConfig endpoint, WebhookRequest request) throws IOException {
+    if (endpoint.format() != WebhookConfig.Format.MAILGUN) {
+      return request.body();
+    }
+    String name = endpoint.secrets().getFirst();
+    String secret = secrets.apply(endpoint).text(name).strip();
+    if (secret.length() < MailgunSignature.SECRET_CHARS_MIN) {
+      throw new IOException(
+          "secret %s is too short; store at least %d characters"
+              .formatted(name, MailgunSignature.SECRET_CHARS_MIN));
+    }
+    return MailgunSignature.body(request.body(), secret, clock.instant().getEpochSecond());
+  }
+
   private RequestHeaders headers(WebhookConfig endpoint, WebhookRequest request)
       throws IOException {
     URI url = endpoint.url();
@@ -170,7 +184,7 @@ public final class WebhookClient implements AutoCloseable {
             .set(HttpHeaderNames.USER_AGENT, "mailraft")
             .set(StandardWebhooks.ID, request.id())
             .set(StandardWebhooks.TIMESTAMP, String.valueOf(seconds));
-    if (!endpoint.secrets().isEmpty()) {
+    if (!endpoint.secrets().isEmpty() && endpoint.format() != WebhookConfig.Format.MAILGUN) {
       headers.set(
           StandardWebhooks.SIGNATURE,
           StandardWebhooks.sign(keys(endpoint), request.id(), seconds, request.body()));
@@ -180,6 +194,10 @@ public final class WebhookClient implements AutoCloseable {
       for (String name : List.of("id", "timestamp", "signature")) {
         headers.set("svix-" + name, Objects.requireNonNull(headers.get("webhook-" + name)));
       }
+    } else if (endpoint.format() == WebhookConfig.Format.SES) {
+      headers
+          .set("x-amz-sns-message-type", SesEvents.NOTIFICATION)
+          .set("x-amz-sns-message-id", request.id());
     }
     secrets.apply(endpoint).values(endpoint.secretHeaders()).forEach(headers::set);
     return headers.build();

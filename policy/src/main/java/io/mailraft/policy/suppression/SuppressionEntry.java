@@ -24,6 +24,19 @@ public record SuppressionEntry(
   /** Reason of entries for unsubscriptions. */
   static final String UNSUBSCRIBED = "unsubscribed";
 
+  private static final String SINCE = " is on the suppression list since ";
+  private static final String FOR_LISTS = ", for ";
+  private static final String REASON = ", reason: ";
+
+  /** Cause of a suppressed delivery. */
+  public enum Cause {
+    COMPLAINT,
+    /** The recipient has unsubscribed, or the entry is for a list. */
+    UNSUBSCRIPTION,
+    /** A bounce, or the decision of an account or an operator. */
+    OTHER
+  }
+
   /** Returns the entry with the id of its account. People get {@link SuppressionAccounts#shown}. */
   public Suppression toProto() {
     return Suppression.newBuilder()
@@ -62,17 +75,30 @@ public record SuppressionEntry(
   /** Returns the reason of a suppressed delivery, in the form of an SMTP reply. */
   String refusal() {
     StringBuilder text = new StringBuilder("550 5.7.1 Not sent: ").append(address);
-    text.append(" is on the suppression list since ")
+    text.append(SINCE)
         .append(Instant.ofEpochMilli(stored.getSinceMillis()).truncatedTo(ChronoUnit.SECONDS));
     if (!list.isEmpty()) {
-      text.append(list.equals(ListNames.ANY) ? ", for all lists" : ", for the list " + list);
+      text.append(FOR_LISTS).append(list.equals(ListNames.ANY) ? "all lists" : "the list " + list);
     }
     if (!stored.getReason().isEmpty()) {
-      text.append(", reason: ").append(stored.getReason());
+      text.append(REASON).append(stored.getReason());
     }
     if (!stored.getSource().isEmpty()) {
       text.append(", added by: ").append(stored.getSource());
     }
     return text.toString();
+  }
+
+  /** Returns the cause that a {@link #refusal} names. Timelines store only this text. */
+  public static Cause causeOf(String refusal) {
+    // The address comes before, and can contain commas.
+    String details = refusal.substring(Math.max(0, refusal.indexOf(SINCE))) + ",";
+    if (details.contains(REASON + COMPLAINT + ",")) {
+      return Cause.COMPLAINT;
+    }
+    return details.contains(REASON + UNSUBSCRIBED + ",")
+            || details.startsWith(FOR_LISTS, details.indexOf(','))
+        ? Cause.UNSUBSCRIPTION
+        : Cause.OTHER;
   }
 }

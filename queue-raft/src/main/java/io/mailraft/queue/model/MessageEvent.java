@@ -18,4 +18,14 @@ public record MessageEvent(
   public boolean isCopy() {
     return what.getSeq() > message.recipients();
   }
+
+  /**
+   * Returns whether the event concerns mail that a client has submitted. Blind copies,
+   * notifications, forwarded reports and events of the cluster do not.
+   */
+  public boolean isAboutSubmittedMail() {
+    return !message.id().equals(MessageId.CLUSTER)
+        && !isCopy()
+        && !MessageOwner.isReport(message.envelope());
+  }
 }

@@ -126,6 +126,19 @@ public final class MessageHistory {
   }
 
   /**
+   * Returns the recipient of an event, or the first recipients of its whole message without blind
+   * copies. Returns none if the timeline was deleted meanwhile.
+   */
+  public List<String> recipients(MessageEvent event, int limit) {
+    return event.recipient().isEmpty()
+        ? deliveries(event.message().id(), 1, limit).stream()
+            .filter(listed -> !listed.delivery().getCopy())
+            .map(listed -> listed.delivery().getAddress())
+            .toList()
+        : List.of(event.recipient());
+  }
+
+  /**
    * Returns events of a message in timeline order.
    *
    * @param after {@link MessageEvent#position} of the last known event; empty to begin with the

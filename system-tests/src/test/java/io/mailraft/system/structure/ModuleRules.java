@@ -99,7 +99,7 @@ final class ModuleRules {
               queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
               queue.store queue.submit delivery delivery.dkim delivery.dns delivery.reply delivery.tls security
               security.account security.auth security.domain security.secrets policy policy.hook policy.srs
-              policy.suppression ingress ingress.http.server ingress.http.submission
+              policy.suppression ingress ingress.http.mailgun ingress.http.server ingress.http.submission
               ingress.http.v1 ingress.http.v1.events ingress.json ingress.smtp ingress.submission
               """),
           new Imports(
