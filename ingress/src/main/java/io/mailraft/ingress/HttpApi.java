@@ -7,6 +7,9 @@ import io.mailraft.ingress.http.mailgun.MailgunApi;
 import io.mailraft.ingress.http.resend.ResendApi;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.ses.SesApi;
+import io.mailraft.ingress.http.ses.SesAuthenticator;
+import io.mailraft.ingress.http.ses.SesQuota;
+import io.mailraft.ingress.http.ses.SesSuppressions;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
@@ -44,6 +47,9 @@ public final class HttpApi implements AutoCloseable {
   private final ResendApi resend;
   private final MailgunApi mailgun;
   private final SesApi ses;
+  private final SesQuota sesQuota;
+  private final SesSuppressions sesSuppressions;
+  private final SesAuthenticator signatures;
   private final SelfService selfService;
   private volatile boolean open;
 
@@ -84,6 +90,8 @@ public final class HttpApi implements AutoCloseable {
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
     mailgun = new MailgunApi(shared);
+    sesQuota = new SesQuota(shared, queue);
+    signatures = new SesAuthenticator(shared, access);
     ses = new SesApi(shared);
     selfService =
         new SelfService(
@@ -91,6 +99,7 @@ public final class HttpApi implements AutoCloseable {
             access.accounts(),
             () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
             audit);
+    sesSuppressions = new SesSuppressions(shared, suppressionAccess, selfService);
   }
 
   /**
@@ -105,6 +114,9 @@ public final class HttpApi implements AutoCloseable {
     resend.register(server);
     mailgun.register(server);
     ses.register(server);
+    sesQuota.register(server);
+    sesSuppressions.register(server);
+    signatures.register(server);
     KeyEndpoints.register(server, selfService);
     AccountEndpoint.register(server, shared, queue);
   }
@@ -141,6 +153,7 @@ public final class HttpApi implements AutoCloseable {
   /** Interrupts running requests. */
   @Override
   public void close() {
+    signatures.close();
     calls.close();
   }
 }

@@ -7,12 +7,14 @@ import com.google.common.hash.Hashing;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.ingress.http.server.SharedBody;
 import io.mailraft.ingress.http.server.WebJar;
@@ -93,9 +95,13 @@ public final class ConsoleFiles {
     return URI.create(importer).resolve(path).getPath();
   }
 
-  /** Returns whether a path belongs to the console. Its files contain no data of the cluster. */
-  public static boolean contains(String path) {
-    return path.equals(PAGE) || path.startsWith(PREFIX);
+  /**
+   * Returns whether a request is for the console. Its files contain no data of the cluster. A POST
+   * to the path of its page is a call of SES.
+   */
+  public static boolean contains(ServiceRequestContext context) {
+    return (context.path().equals(PAGE) && context.method() != HttpMethod.POST)
+        || context.path().startsWith(PREFIX);
   }
 
   /** Registers the page and its files with a server. */

@@ -229,7 +229,7 @@ final class HttpListener {
       HttpService delegate, ServiceRequestContext context, HttpRequest request) throws Exception {
     context.mutateAdditionalResponseHeaders(headers -> {
       headers.set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
-      if (!ConsoleFiles.contains(context.path()) && !context.path().startsWith("/v1/docs")) {
+      if (!ConsoleFiles.contains(context) && !context.path().startsWith("/v1/docs")) {
         headers.set(HttpHeaderNames.CACHE_CONTROL, "no-store");
       }
       if (context.sessionProtocol().isTls()) {
@@ -253,7 +253,7 @@ final class HttpListener {
   /** Returns a check that does not apply to the files of the web console: they contain no data. */
   private static DecoratingHttpServiceFunction exceptConsole(DecoratingHttpServiceFunction check) {
     return (delegate, context, request) ->
-        ConsoleFiles.contains(context.path())
+        ConsoleFiles.contains(context)
             ? delegate.serve(context, request)
             : check.serve(delegate, context, request);
   }

@@ -124,7 +124,7 @@ public final class HttpServers implements AutoCloseable {
   public static void excludeOperators(ServerBuilder server) {
     server.decorator((delegate, context, request) -> {
       String path = context.path();
-      if (ConsoleFiles.contains(path)
+      if (ConsoleFiles.contains(context)
           || path.startsWith("/v1/admin/")
           || path.startsWith(SessionCalls.PATH)) {
         return JsonErrorHandler.respond(

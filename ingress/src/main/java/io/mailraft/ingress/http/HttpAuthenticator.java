@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.ingress.http.ses.SesAuthenticator;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.auth.AuthResult;
@@ -24,9 +25,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Decorator that authenticates requests with Basic or Bearer credentials, or with the session
- * cookie of the web console, and attaches the {@link io.mailraft.security.account.Account} to the
- * request. Public paths need no authentication.
+ * Decorator that authenticates requests with Basic or Bearer credentials, with the signature of an
+ * SES call, or with the session cookie of the web console, and attaches the {@link
+ * io.mailraft.security.account.Account} to the request. Public paths need no authentication.
  */
 public final class HttpAuthenticator implements DecoratingHttpServiceFunction {
   private static final String BASIC_CHALLENGE = "Basic realm=\"mailraft\", charset=\"UTF-8\"";
@@ -64,7 +65,8 @@ public final class HttpAuthenticator implements DecoratingHttpServiceFunction {
         !auth.required()
             && !authenticator.hasAccounts()
             // A removed key must not work, even if it was the last one.
-            && header.flatMap(Credentials::ofHeader).filter(Authenticator::isApiKey).isEmpty();
+            && header.flatMap(Credentials::ofHeader).filter(Authenticator::isApiKey).isEmpty()
+            && header.filter(SesAuthenticator::namesApiKey).isEmpty();
     if (cookie.isEmpty() && (header.isEmpty() || isIgnored)) {
       return withoutAccount(delegate, context, request);
     }
@@ -76,6 +78,10 @@ public final class HttpAuthenticator implements DecoratingHttpServiceFunction {
     }
     if (cookie.isPresent()) {
       return withSession(cookie.get(), delegate, context, request);
+    }
+    Optional<SesAuthenticator> signed = SesAuthenticator.of(context);
+    if (signed.isPresent()) {
+      return signed.get().serve(delegate, context, request);
     }
     Optional<Credentials> credentials = header.flatMap(Credentials::ofHeader);
     if (credentials.isEmpty()) {

@@ -19,7 +19,7 @@ import java.time.temporal.ChronoUnit;
 public record SuppressionEntry(
     String address, String account, String list, StoredSuppression stored) {
   /** Reason of entries for complaints. */
-  static final String COMPLAINT = "complaint";
+  public static final String COMPLAINT = "complaint";
 
   /** Reason of entries for unsubscriptions. */
   static final String UNSUBSCRIBED = "unsubscribed";
@@ -51,7 +51,7 @@ public record SuppressionEntry(
   }
 
   /** Returns whether the entry has ended at a time in Unix milliseconds. */
-  boolean hasEnded(long nowMillis) {
+  public boolean hasEnded(long nowMillis) {
     return stored.getUntilMillis() != 0 && stored.getUntilMillis() <= nowMillis;
   }
 
@@ -68,7 +68,7 @@ public record SuppressionEntry(
    * Returns whether the recipient does not want the mail. An entry for a list counts with any
    * reason, because applications add such entries for their own unsubscriptions.
    */
-  boolean isOptOut() {
+  public boolean isOptOut() {
     return hasReasonOfRecipient() || !list.isEmpty();
   }
 

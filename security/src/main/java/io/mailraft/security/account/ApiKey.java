@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param text complete key, as clients send it
  */
 public record ApiKey(String id, String text) {
-  private static final String PREFIX = "mr_";
+  /** Start of all keys and their ids. */
+  public static final String PREFIX = "mr_";
 
   /** Digits and letters that people do not confuse. */
   private static final String ALPHABET = "23456789abcdefghjkmnpqrstuvwxyz";

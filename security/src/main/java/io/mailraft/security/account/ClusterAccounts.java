@@ -243,18 +243,25 @@ public final class ClusterAccounts implements KeyValueTable.Listener, AutoClosea
     return withId(id).map(account -> account.limits().policy()).orElse(SendingPolicy.DEFAULT);
   }
 
-  private Optional<ClusterAccount> ofKey(ApiKey key) {
-    return current.flatMap(accounts -> Optional.ofNullable(accounts.byKey().get(key.id())));
+  private Optional<ClusterAccount> ofKey(String id) {
+    return current.flatMap(accounts -> Optional.ofNullable(accounts.byKey().get(id)));
+  }
+
+  /**
+   * Returns the account after a login with the key that has an id. The caller checks the secret.
+   */
+  public Optional<Account> withKey(String id) {
+    return ofKey(id).flatMap(account -> account.withCredential(ClusterAccount.credential(id)));
   }
 
   /** Returns a number that changes with each change of the account that a key belongs to. */
   public long revision(ApiKey key) {
-    return ofKey(key).map(ClusterAccount::revision).orElse(0L);
+    return ofKey(key.id()).map(ClusterAccount::revision).orElse(0L);
   }
 
   /** Returns the account that a key belongs to; empty if the key is invalid. */
   public Optional<Account> login(ApiKey key) {
-    return ofKey(key)
+    return ofKey(key.id())
         .flatMap(account -> Optional.ofNullable(account.keys().get(key.id())))
         .filter(
             known -> MessageDigest.isEqual(known.hash().toByteArray(), key.hash().toByteArray()))

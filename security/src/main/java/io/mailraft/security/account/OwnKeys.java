@@ -60,7 +60,7 @@ public final class OwnKeys {
    * @param keysMax number of keys that the account can have afterwards
    */
   public AddKeyResponse add(Account caller, Values values, boolean ses, int keysMax)
-      throws AccountException, QueueException, SecretsUnavailableException {
+      throws AccountException, QueueException {
     KeyInfo own = new Login(caller, store.get(caller.name())).key;
     AddKeyRequest request =
         AddKeyRequest.newBuilder()
@@ -73,6 +73,16 @@ public final class OwnKeys {
             .addAllDomains(values.domains().orElse(own.getDomainsList()))
             .addAllNetworks(values.networks().orElse(own.getNetworksList()))
             .build();
+    try {
+      return add(caller, request, keysMax);
+    } catch (SecretsUnavailableException e) {
+      // The cause names nodes and keys of the cluster, which accounts must not see.
+      throw new QueueException(QueueException.Reason.BUSY, "SES keys cannot be stored now", e);
+    }
+  }
+
+  private AddKeyResponse add(Account caller, AddKeyRequest request, int keysMax)
+      throws AccountException, QueueException, SecretsUnavailableException {
     return store.addKey(
         request,
         lineage(caller),

@@ -212,7 +212,7 @@ public final class Authenticator implements AutoCloseable {
     }
     long beginNanos = System.nanoTime();
     String site = ClientNetwork.of(client);
-    Login login = limiter.begin(site, ByteBuffer.wrap(mac(0, accountName(credentials))).getLong());
+    Login login = begin(site, accountName(credentials));
     if (login.isLimited()) {
       return delayed(login.limited(), beginNanos);
     }
@@ -225,12 +225,51 @@ public final class Authenticator implements AutoCloseable {
             results.asMap().remove(digest, result);
           }
         })
-        .thenCompose(found -> {
-          AuthResult answer = limited(login.answer(found), client);
-          return answer instanceof AuthResult.Throttled
-              ? delayed(answer, beginNanos)
-              : CompletableFuture.completedFuture(answer);
-        });
+        .thenCompose(found -> answer(login, found, client, beginNanos));
+  }
+
+  /** Returns whether the accounts of the cluster have been read. */
+  public boolean isReady() {
+    return cluster.isReady();
+  }
+
+  /**
+   * Completes the login of a request with the signature of an SES key, with the limits of other
+   * logins. The future never completes with an exception.
+   *
+   * @param valid whether the signature matches the secret of the key
+   */
+  public CompletableFuture<AuthResult> authenticateSigned(
+      String keyId, boolean valid, InetAddress client) {
+    long beginNanos = System.nanoTime();
+    Login login = begin(ClientNetwork.of(client), keyId);
+    if (login.isLimited()) {
+      return delayed(login.limited(), beginNanos);
+    }
+    // A valid signature starts no check, because parallel checks count as failures until they end.
+    Optional<Account> account = valid ? cluster.withKey(keyId) : Optional.empty();
+    AuthResult found =
+        account
+            .<AuthResult>map(AuthResult.Accepted::new)
+            .or(login::startCheck)
+            .orElseGet(() -> {
+              String name = ApiKey.isId(keyId) ? keyId : "(signature)";
+              logFailure(client, Transport.HTTP, name, login.endCheck(true));
+              return new AuthResult.Denied();
+            });
+    return answer(login, found, client, beginNanos);
+  }
+
+  private Login begin(String site, String accountName) {
+    return limiter.begin(site, ByteBuffer.wrap(mac(0, accountName)).getLong());
+  }
+
+  private CompletableFuture<AuthResult> answer(
+      Login login, AuthResult found, InetAddress client, long beginNanos) {
+    AuthResult answer = limited(login.answer(found), client);
+    return answer instanceof AuthResult.Throttled
+        ? delayed(answer, beginNanos)
+        : CompletableFuture.completedFuture(answer);
   }
 
   /**
@@ -319,17 +358,22 @@ public final class Authenticator implements AutoCloseable {
       boolean failed = result instanceof AuthResult.Denied;
       boolean limitReached = login.endCheck(failed);
       if (failed) {
-        // A client can choose any name, also one that looks like other fields.
-        LOG.atInfo()
-            .addKeyValue("client", client.getHostAddress())
-            .addKeyValue("transport", transport)
-            .addKeyValue(
-                "account",
-                credentials instanceof Password named ? ApiKey.masked(named.name()) : "(token)")
-            .log("login failed{}", limitReached ? ", further logins are delayed" : "");
+        String name =
+            credentials instanceof Password named ? ApiKey.masked(named.name()) : "(token)";
+        logFailure(client, transport, name, limitReached);
       }
       return result;
     });
+  }
+
+  private static void logFailure(
+      InetAddress client, Transport transport, String account, boolean limitReached) {
+    // A client can choose any name, also one that looks like other fields.
+    LOG.atInfo()
+        .addKeyValue("client", client.getHostAddress())
+        .addKeyValue("transport", transport)
+        .addKeyValue("account", account)
+        .log("login failed{}", limitReached ? ", further logins are delayed" : "");
   }
 
   /** Returns an account that this node knows, as it is after a login with its password. */

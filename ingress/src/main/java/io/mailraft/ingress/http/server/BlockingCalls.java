@@ -102,11 +102,13 @@ public final class BlockingCalls implements AutoCloseable {
           };
       (isForStreams ? limiter.acquireOrDisplace(client, interrupt) : limiter.acquire(client))
           .ifPresentOrElse(
-              permit ->
-                  threads.execute(() -> {
-                    thread.complete(Thread.currentThread());
-                    run(call, exchange, permit);
-                  }),
+              permit -> {
+                exchange.begin();
+                threads.execute(() -> {
+                  thread.complete(Thread.currentThread());
+                  run(call, exchange, permit);
+                });
+              },
               () -> exchange.fail(refusal(limiter.hasFairShare(client))));
       return HttpResponse.of(exchange.answer());
     };

@@ -1,6 +1,10 @@
 package io.mailraft.ingress.http.server;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.google.common.hash.HashingOutputStream;
+import com.google.common.io.ByteStreams;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
@@ -11,15 +15,19 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.util.SafeCloseable;
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.mail.InputException;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ClientNetwork;
 import io.mailraft.security.auth.TlsIdentity;
+import io.netty.util.AttributeKey;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,6 +53,10 @@ public final class HttpCall {
   /** Heap for the objects of a stored row, in addition to its texts. */
   private static final int ROW_BYTES = 400;
 
+  /** Body of a request that {@link #forward} passes to the next call. */
+  private static final AttributeKey<SpoolFile> FORWARDED =
+      AttributeKey.valueOf(HttpCall.class, "FORWARDED");
+
   private final ServiceRequestContext context;
   private final HttpRequest request;
   private final ErrorFormat errors;
@@ -53,6 +65,10 @@ public final class HttpCall {
   private final HeapBudget budget;
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private Optional<RequestBodyStream> body = Optional.empty();
+
+  /** Body that an earlier call has read, or the copy that this call makes. */
+  private Optional<SpoolFile> spooled = Optional.empty();
+
   private Optional<ResponseStream> stream = Optional.empty();
   private Optional<HeapReservation> heap = Optional.empty();
   private long heldBytes = UNRESERVED_BYTES;
@@ -177,11 +193,63 @@ public final class HttpCall {
 
   /** Returns the body from its first byte. Must be called only once. */
   public InputStream body() {
+    if (spooled.isPresent()) {
+      return spooled.get().read(0, spooled.get().size());
+    }
     RequestBodyStream opened =
         new RequestBodyStream(
             request, context.eventLoop(), stallTimeout, bodyTimeout, keptBodyBytes);
     body = Optional.of(opened);
     return opened;
+  }
+
+  /**
+   * Copies the body to a file, from which the next call reads it after {@link #forward}. Returns
+   * its SHA-256. The file is closed with the last call.
+   *
+   * @throws InputException if the body has more than {@code bytesMax} bytes
+   */
+  public HashCode spoolBody(Spool spools, long bytesMax) throws IOException {
+    if (contentLength().orElse(0) <= bytesMax) {
+      InputStream in = ByteStreams.limit(body(), bytesMax + 1);
+      SpoolFile file = spools.begin();
+      spooled = Optional.of(file);
+      HashingOutputStream out = new HashingOutputStream(Hashing.sha256(), file.output());
+      if (in.transferTo(out) <= bytesMax) {
+        return out.hash();
+      }
+    }
+    throw new InputException(
+        InputException.Fault.TOO_LARGE, "the body exceeds the limit of " + bytesMax + " bytes");
+  }
+
+  /** Lets another service respond to the request. Must follow {@link #spoolBody}. */
+  public void forward(HttpService next) {
+    SpoolFile file = spooled.orElseThrow();
+    CompletableFuture<HttpResponse> response =
+        CompletableFuture.supplyAsync(
+            () -> {
+              context.setAttr(FORWARDED, file);
+              try {
+                return next.serve(context, request);
+              } catch (Exception e) {
+                return HttpResponse.ofFailure(e);
+              } finally {
+                takeForwarded().ifPresent(SpoolFile::close); // No call has begun.
+              }
+            },
+            context.eventLoop());
+    spooled = Optional.empty();
+    answer.complete(RequestEnd.respondLater(context, response));
+  }
+
+  /** Begins the exchange on the event loop. {@link #end} must follow. */
+  void begin() {
+    spooled = takeForwarded();
+  }
+
+  private Optional<SpoolFile> takeForwarded() {
+    return Optional.ofNullable(context.setAttr(FORWARDED, null));
   }
 
   /** Keeps the first bytes of the body for {@link #bodyStart}. Must precede {@link #body}. */
@@ -195,6 +263,13 @@ public final class HttpCall {
    * @param wait longest time for those that have not arrived yet
    */
   public byte[] bodyStart(Duration wait) {
+    if (spooled.isPresent()) {
+      try {
+        return body().readNBytes(keptBodyBytes);
+      } catch (IOException _) {
+        return new byte[0]; // The request has failed already, and keeps its own error.
+      }
+    }
     if (body.isEmpty()) {
       var _ = body();
     }
@@ -322,6 +397,7 @@ public final class HttpCall {
   void end() {
     heap.ifPresent(HeapReservation::close);
     body.ifPresent(RequestBodyStream::close);
+    spooled.ifPresent(SpoolFile::close);
     // Has no effect if the response was closed.
     stream.ifPresent(started -> started.abort(new IOException("the response was not completed")));
     if (!answer.isDone()) {

@@ -15,6 +15,10 @@ public enum SesErrors implements ErrorFormat {
   /** Version 2: a JSON document, with the name in the header {@code x-amzn-ErrorType}. */
   V2;
 
+  static final String UNKNOWN_KEY = "UnknownKey";
+  static final String WRONG_SIGNATURE = "WrongSignature";
+  static final String INCOMPLETE_SIGNATURE = "IncompleteSignature";
+
   /** Returns the format of the errors of a request; empty if it is no call of SES. */
   public static Optional<SesErrors> of(HttpMethod method, String path) {
     if (path.startsWith("/v2/email/")) {
@@ -59,6 +63,9 @@ public enum SesErrors implements ErrorFormat {
       case "Refused", "Forbidden", "MailLoop" ->
           error.status().code() == 403 ? name(403) : "MessageRejected";
       case "AccountSuspended" -> pick("AccountSendingPausedException", "SendingPausedException");
+      case UNKNOWN_KEY -> name(401);
+      case WRONG_SIGNATURE -> pick("SignatureDoesNotMatch", "InvalidSignatureException");
+      case INCOMPLETE_SIGNATURE -> pick("IncompleteSignature", "IncompleteSignatureException");
       case UNSUPPORTED_CALL -> pick("InvalidAction", "BadRequestException");
       default -> name(error.status().code());
     };

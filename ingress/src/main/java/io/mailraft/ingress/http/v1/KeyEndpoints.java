@@ -18,7 +18,6 @@ import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.OwnKeys;
-import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -64,13 +63,8 @@ public final class KeyEndpoints {
       throws IOException, QueueException, AccountException {
     SelfService.Fields fields =
         calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks", "ses");
-    AddKeyResponse added;
-    try {
-      added = keys.add(account, values(fields), fields.flag("ses"), calls.limits().keysMax());
-    } catch (SecretsUnavailableException e) {
-      // The cause names nodes and keys of the cluster.
-      throw new QueueException(QueueException.Reason.BUSY, "SES keys cannot be stored now", e);
-    }
+    AddKeyResponse added =
+        keys.add(account, values(fields), fields.flag("ses"), calls.limits().keysMax());
     calls.audit(exchange, account, "add own key", describe(added.getKey()));
     exchange.json(
         HttpStatus.CREATED, Json.of(json(added.getKey()).put("secret", added.getSecret())));

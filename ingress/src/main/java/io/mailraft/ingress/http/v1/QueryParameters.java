@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Query parameters of a call below {@code /v1}. Unknown and repeated parameters are rejected,
@@ -35,6 +36,12 @@ public final class QueryParameters {
    * @throws InputException if the request has another parameter, or one of them twice
    */
   public static QueryParameters of(HttpCall exchange, String... names) throws InputException {
+    return of(exchange, Set.of(), names);
+  }
+
+  /** Like {@link #of(HttpCall, String...)}, for a call with parameters that can be repeated. */
+  public static QueryParameters of(HttpCall exchange, Set<String> repeatable, String... names)
+      throws InputException {
     for (String name : exchange.queryNames()) {
       if (!List.of(names).contains(name)) {
         throw new InputException(
@@ -45,7 +52,7 @@ public final class QueryParameters {
                     ? "; this call has no query parameters"
                     : "; this call has " + String.join(", ", names)));
       }
-      if (exchange.queries(name).size() > 1) {
+      if (exchange.queries(name).size() > 1 && !repeatable.contains(name)) {
         throw invalid(name, "must not be repeated");
       }
     }
@@ -79,13 +86,18 @@ public final class QueryParameters {
 
   /** Returns the size of a page, by default 100. */
   public int limit() throws InputException {
-    Optional<String> text = text("limit");
+    return limit("limit");
+  }
+
+  /** Like {@link #limit()}, for a parameter with another name. */
+  public int limit(String name) throws InputException {
+    Optional<String> text = text(name);
     if (text.isEmpty()) {
       return LIMIT_DEFAULT;
     }
     int limit = TextForm.digits(4).matches(text.get()) ? Integer.parseInt(text.get()) : 0;
     if (limit < 1 || limit > MessageHistory.PAGE_MAX) {
-      throw invalid("limit", "must be a number from 1 to " + MessageHistory.PAGE_MAX);
+      throw invalid(name, "must be a number from 1 to " + MessageHistory.PAGE_MAX);
     }
     return limit;
   }
