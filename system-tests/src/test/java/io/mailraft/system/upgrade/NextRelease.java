@@ -49,7 +49,6 @@ final class NextRelease {
    */
   static final List<Edit> PATCH =
       List.of(
-          new Edit("log.proto", "package mailraft.log;", "@ import \"mailraft/format.proto\";"),
           new Edit("log.proto", "message Envelope {", "@ bool marked = 900 [(format.since) = #];"),
           new Edit("log.proto", "oneof kind {", "@ bool count_marked = 900 [(format.since) = #];"),
           new Edit("IncomingMessage.java", "Envelope.newBuilder()", "@.setMarked(true)"),
