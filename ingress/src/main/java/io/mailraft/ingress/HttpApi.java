@@ -89,7 +89,7 @@ public final class HttpApi implements AutoCloseable {
     v1 = new V1Api(shared, node.router(), suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
-    mailgun = new MailgunApi(shared);
+    mailgun = new MailgunApi(shared, suppressionAccess);
     sesQuota = new SesQuota(shared, queue);
     signatures = new SesAuthenticator(shared, access);
     ses = new SesApi(shared);

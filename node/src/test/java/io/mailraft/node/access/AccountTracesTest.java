@@ -79,7 +79,10 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
     var _ =
         Customers.json(
             customers.http(
-                MARK, "POST", "/v1/suppressions", "{'address': 'rival-gone@example.net'}"));
+                MARK,
+                "POST",
+                "/v1/suppressions",
+                "{'address': 'rival-gone@example.net', 'reason': 'recipient_unknown'}"));
     assertThat(
             customers
                 .http(MARK, "POST", "/v1/messages", "{'to': 'rival-refused@example.net'}")
@@ -87,6 +90,11 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
         .isEqualTo(400);
     String ownId = customers.send("spy", "ada@example.net", ", 'tags': ['offer']");
     awaitDeferral("spy", ownId);
+    // Mailgun's list omits the present second.
+    Await.until(
+        TIMEOUT,
+        "the own events",
+        () -> customers.get("spy", "/v3/spy.example/events").toString().contains("failed"));
   }
 
   private void awaitDeferral(String account, String id) throws Exception {
@@ -147,6 +155,7 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
             "/v1/messages?recipient=@example.net",
             "/v1/estimate?tag=offer",
             "/v1/refused-submissions?address=@example.net",
+            "/v3/rival.example/events?tags=offer&ascending=yes",
             "/v1/suppressions?account=rival")) {
       calls.add(new Call("GET", query));
     }
@@ -155,7 +164,8 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
 
   /** Returns the traces in the response to a call. What the call itself names is no trace. */
   private List<String> traces(String account, Call call) throws Exception {
-    String body = body(account, call);
+    // The link to Mailgun's next page repeats the domain of the call.
+    String body = body(account, call).replace("/v3/rival.example/events/", "");
     return Stream.concat(Stream.of(MARK), foreignIds.stream())
         .filter(trace ->
             body.contains(trace) && (!call.path().contains(trace) || body.startsWith("200")))
@@ -212,6 +222,7 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
             "/v1/messages",
             "/queued/deferred/default",
             "/v1/events",
+            "/v3/example.com/events",
             "/v1/refused-submissions")) {
       assertThat(traces("auditor", new Call("GET", path))).as(path).isNotEmpty();
     }
@@ -254,6 +265,10 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
                 .http("shop", "POST", "/v1/messages", "{'to': 'earlier@example.net'}")
                 .statusCode())
         .isEqualTo(400);
+    Await.until(
+        TIMEOUT,
+        "the event",
+        () -> customers.get("shop", "/v3/shop.example/events").toString().contains("earlier"));
     node.removeAccount("shop");
 
     node.setAccount(account("shop"));
@@ -263,6 +278,7 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
         List.of(
             "/v1/messages",
             "/v1/suppressions",
+            "/v3/shop.example/events",
             "/queued/deferred/default",
             "/v1/refused-submissions")) {
       assertThat(customers.get("shop", path).toString()).as(path).doesNotContain("earlier");

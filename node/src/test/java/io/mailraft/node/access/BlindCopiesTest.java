@@ -20,6 +20,7 @@ import io.mailraft.testkit.cluster.Await;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -105,7 +106,7 @@ class BlindCopiesTest {
 
   @Test
   void i12_no_call_event_or_count_of_the_account_shows_a_copy() throws Exception {
-    for (String format : List.of("standard", "resend")) {
+    for (String format : List.of("standard", "resend", "mailgun", "ses")) {
       var _ =
           Customers.json(
               customers.http(
@@ -114,7 +115,7 @@ class BlindCopiesTest {
                   "/v1/webhooks",
                   "{'url': '%s', 'format': '%s'}".formatted(receiver.url("/" + format), format)));
     }
-    String id = customers.send("watched", "ada@example.net", "");
+    String id = customers.send("watched", "ada@example.net", ", 'tags': ['watched']");
     String path = "/v1/messages/" + id;
     awaitCopy(id, "deferred");
     Await.until(
@@ -166,9 +167,15 @@ class BlindCopiesTest {
     assertThat(customers.get("auditor", path + "/events").toString())
         .contains(BUSY_ARCHIVE, "\"copy\":true");
 
-    String last = customers.send("watched", "bob@example.net", "");
+    String last = customers.send("watched", "bob@example.net", ", 'tags': ['watched']");
     assertThat(streamUntil("watched", last)).contains("ada@example.net").doesNotContain("vault");
-    for (String endpoint : List.of("/standard", "/resend")) {
+    for (String account : List.of("watched", "auditor")) {
+      Supplier<String> events =
+          () -> customers.get(account, "/v3/watched.example/events?tags=watched").toString();
+      Await.until(TIMEOUT, "the list of " + account, () -> events.get().contains(last));
+      assertThat(events.get()).contains("ada@example.net").doesNotContain("vault");
+    }
+    for (String endpoint : List.of("/standard", "/resend", "/mailgun", "/ses")) {
       Await.until(TIMEOUT, "events at " + endpoint, () -> requests(endpoint).contains(last));
       assertThat(requests(endpoint))
           .contains("ada@example.net")

@@ -53,7 +53,7 @@ class ParserListTest {
           "stored messages, which they pass to HeaderSectionEnd and HeaderFields",
           "OriginalMessage StoredHeader",
           "values of a query, which QueryParameters limits to 1,000 characters",
-          "SearchParameters CursorCipher",
+          "SearchParameters CursorCipher EventQuery",
           "none; others parse for them",
           "Scanner RspamdScanner MessageOperationEndpoints");
 

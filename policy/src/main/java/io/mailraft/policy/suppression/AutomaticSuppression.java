@@ -3,7 +3,6 @@ package io.mailraft.policy.suppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.feedback.SuppressionSettings;
-import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.delivery.Claim;
@@ -129,13 +128,8 @@ public final class AutomaticSuppression implements OutcomeSink {
     return settings
         .get()
         .unknownRecipients()
-        .map(time ->
-            entry(
-                recipient,
-                account,
-                ReplyCategory.RECIPIENT_UNKNOWN.id(),
-                message,
-                Optional.of(time)));
+        .map(
+            time -> entry(recipient, account, SuppressionEntry.BOUNCE, message, Optional.of(time)));
   }
 
   /**

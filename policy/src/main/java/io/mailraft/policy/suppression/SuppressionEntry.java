@@ -2,6 +2,7 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.ListNames;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -18,11 +19,14 @@ import java.time.temporal.ChronoUnit;
  */
 public record SuppressionEntry(
     String address, String account, String list, StoredSuppression stored) {
+  /** Reason of entries for bounces. */
+  public static final String BOUNCE = ReplyCategory.RECIPIENT_UNKNOWN.id();
+
   /** Reason of entries for complaints. */
   public static final String COMPLAINT = "complaint";
 
   /** Reason of entries for unsubscriptions. */
-  static final String UNSUBSCRIBED = "unsubscribed";
+  public static final String UNSUBSCRIBED = "unsubscribed";
 
   private static final String SINCE = " is on the suppression list since ";
   private static final String FOR_LISTS = ", for ";

@@ -139,8 +139,13 @@ public final class SuppressionList implements KeyValueTable.Listener {
    *
    * @param position position in the request
    * @param value empty to remove the entry
+   * @param onlyReason reason that the present entry must have; empty for any
    */
-  private record Edit(int position, String account, Optional<StoredSuppression> value) {}
+  private record Edit(
+      int position,
+      String account,
+      Optional<StoredSuppression> value,
+      Optional<String> onlyReason) {}
 
   /** Creates the list. It must be registered as listener of the store. */
   public SuppressionList(
@@ -328,6 +333,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
         "added",
         added,
         author,
+        false,
         entry ->
             Optional.of(
                 StoredSuppression.newBuilder()
@@ -363,13 +369,19 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @throws QueueException if the result is unknown after a timeout; some entries may be removed
    */
   public Changed remove(List<Suppression> removed, Author author) throws QueueException {
-    return change("removed", removed, author, _ -> Optional.empty());
+    return change("removed", removed, author, false, _ -> Optional.empty());
+  }
+
+  /** Like {@link #remove}, but keeps an entry that has another reason than the given one. */
+  public Changed removeWithReason(List<Suppression> removed, Author author) throws QueueException {
+    return change("removed", removed, author, true, _ -> Optional.empty());
   }
 
   private Changed change(
       String verb,
       List<Suppression> requested,
       Author author,
+      boolean sameReason,
       Function<Suppression, Optional<StoredSuppression>> value)
       throws QueueException {
     Map<Integer, String> problems = new TreeMap<>();
@@ -388,7 +400,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
         continue;
       }
       Optional<StoredSuppression> next = value.apply(entry);
-      batch.put(key(entry, address.orElseThrow()), new Edit(i, entry.getAccount(), next));
+      batch.put(
+          key(entry, address.orElseThrow()),
+          new Edit(
+              i, entry.getAccount(), next, Optional.of(entry.getReason()).filter(_ -> sameReason)));
       bytes += next.map(StoredSuppression::getSerializedSize).orElse(0);
       if (batch.size() == WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
         changed += write(batch, author, problems);
@@ -490,6 +505,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
     List<EntryChange> writes = new ArrayList<>(batch.size());
     batch.forEach((key, edit) -> {
       Optional<Row<StoredSuppression>> row = entries.get(NAMESPACE, key);
+      if (edit.onlyReason().isPresent()
+          && !edit.onlyReason().equals(row.map(found -> found.value().getReason()))) {
+        return;
+      }
       long revision = row.map(Row::revision).orElse(0L);
       int added = (edit.value().isPresent() ? 1 : 0) - (row.isPresent() ? 1 : 0);
       boolean forAll = edit.account().equals(ALL_ACCOUNTS);

@@ -229,7 +229,11 @@ public final class MessageHistory {
     return new ReplySearch(this, shards(), request).run(time);
   }
 
-  private List<TimelineReader> shards() {
+  OwnerFilter filter() {
+    return filter;
+  }
+
+  List<TimelineReader> shards() {
     return IntStream.range(0, replicas.shards().size()).mapToObj(this::shard).toList();
   }
 
@@ -350,6 +354,24 @@ public final class MessageHistory {
       events.add(new StreamEvent(reference, excluded || hiddenCopy, message, event));
     }
     shard.prefetchRecipients(events.stream().flatMap(read -> read.event().stream()).toList());
+    return events;
+  }
+
+  /** Returns those events of messages that still exist, and that the caller may access. */
+  Map<TimelineReader.EventRef, MessageEvent> messageEvents(
+      TimelineReader shard, List<TimelineReader.EventRef> references) {
+    Map<TimelineReader.EventRef, MessageEvent> events = new HashMap<>();
+    for (StreamEvent read : read(shard, references)) {
+      if (!read.excluded() && read.message().isPresent() && read.event().isPresent()) {
+        MessageId id = read.reference().message();
+        events.put(
+            read.reference(),
+            event(
+                summary(id, read.message().get()),
+                read.event().get(),
+                seq -> shard.recipient(id, seq)));
+      }
+    }
     return events;
   }
 

@@ -26,9 +26,13 @@ public record StreamPage(List<Item> events, EventCursor end, boolean gap, boolea
 
     /** Returns an id that no other event has, and that is the same on every node. */
     public String id() {
-      // The time distinguishes events of a cluster that was set up again.
-      return Long.toHexString(event.what().getStampMillis()) + "-" + shard + "-" + event.position();
+      return StreamPage.id(event, shard);
     }
+  }
+
+  static String id(MessageEvent event, int shard) {
+    // The time distinguishes events of a cluster that was set up again.
+    return Long.toHexString(event.what().getStampMillis()) + "-" + shard + "-" + event.position();
   }
 
   public StreamPage {

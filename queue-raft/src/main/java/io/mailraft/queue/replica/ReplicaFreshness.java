@@ -76,6 +76,33 @@ public final class ReplicaFreshness {
     }
   }
 
+  /**
+   * Waits until this node has the log entries of all shards that are older than a time. Timestamps
+   * never decrease, so a replica with a later entry needs no confirmation from its leader.
+   *
+   * @param millis Unix milliseconds
+   * @return time before which no shard will get another entry; less than {@code millis} if the
+   *     clock of a leader has not reached that time
+   * @throws QueueException if no majority of a group answers in time
+   */
+  public long catchUpTo(long millis) throws QueueException {
+    if (stampMillis(0) < millis) {
+      catchUp();
+    }
+    long complete = millis;
+    for (int shard = 0; shard < shards(); shard++) {
+      if (shard >= replicas.shards().size() || stampMillis(shard + 1) < millis) {
+        catchUpShard(shard);
+        complete = Math.min(complete, stampMillis(shard + 1));
+      }
+    }
+    return complete;
+  }
+
+  private long stampMillis(int group) {
+    return replicas.groups().get(group).applied().stampMillis();
+  }
+
   /** Like {@link #catchUp}, for the group with a name. */
   public void catchUpGroup(String name) throws QueueException {
     int index = replicas.groups().stream().map(RaftGroupHandle::name).toList().indexOf(name);

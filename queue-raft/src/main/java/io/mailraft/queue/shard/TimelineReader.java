@@ -295,6 +295,31 @@ public final class TimelineReader {
   }
 
   /**
+   * Returns the rows of the event stream after or before a position, the nearest one first.
+   *
+   * @param start position before a log entry, or that of an event whose whole row the caller has
+   * @param events number of events from which no further row is added
+   */
+  public List<EventRow> streamRows(Position start, boolean ascending, int events) {
+    List<EventRow> rows = new ArrayList<>();
+    int[] left = {events};
+    ReadView.Visitor visitor =
+        (key, value) -> {
+          rows.add(EventRow.parse(key, value));
+          left[0] -= rows.getLast().references().size();
+          return left[0] > 0;
+        };
+    byte[] key = EventRow.key(start.index(), Math.max(0, start.ordinal()));
+    if (ascending) {
+      byte[] from = start.ordinal() < 0 ? key : ShardKeys.after(key);
+      view.scan(ShardKeys.EVENT_STREAM, from, ShardKeys.millis(-1), visitor);
+    } else {
+      view.scanDown(ShardKeys.EVENT_STREAM, ShardKeys.FIRST, key, visitor);
+    }
+    return rows;
+  }
+
+  /**
    * Returns whether events after a position were deleted. Call it after the read of the events. A
    * client that starts from the beginning misses nothing that is still stored.
    */

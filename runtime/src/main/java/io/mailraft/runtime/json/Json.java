@@ -100,6 +100,15 @@ public final class Json {
     }
   }
 
+  /**
+   * Reads a record that a node has written with {@link #of}.
+   *
+   * @throws IOException if the text is no such record
+   */
+  public static <T extends Record> T read(byte[] text, Class<T> type) throws IOException {
+    return Mapper.INSTANCE.treeToValue(parse(text), type);
+  }
+
   /** Returns a record or an object as a tree that can be changed. */
   public static ObjectNode tree(Object value) {
     return Mapper.INSTANCE.valueToTree(value);

@@ -1,18 +1,41 @@
 package io.mailraft.ingress.http.mailgun;
 
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
+import io.mailraft.ingress.http.submission.SuppressionAccess;
 
 /**
  * Calls of Mailgun's API. They are at the root, because some clients drop the path of a base URL.
  */
 public final class MailgunApi {
   private final SubmissionEndpoints shared;
+  private final SuppressionAccess suppressions;
+  private final EventsEndpoint events;
 
-  public MailgunApi(SubmissionEndpoints shared) {
+  public MailgunApi(SubmissionEndpoints shared, SuppressionAccess suppressions) {
     this.shared = shared;
+    this.suppressions = suppressions;
+    this.events = new EventsEndpoint(shared.access(), shared.context().clock());
   }
 
   /** Registers the calls with a server. */
-  public void register(ServerBuilder server) {}
+  public void register(ServerBuilder server) {
+    server
+        .route()
+        .get("/v3/{domain}/events")
+        .build(shared.service(AccessRight.READ, events::first, MailgunErrors.FORMAT))
+        .route()
+        .get("/v3/{domain}/events/{token}")
+        .build(shared.service(AccessRight.READ, events::next, MailgunErrors.FORMAT));
+    SuppressionEndpoint.TABLES.forEach((table, reason) ->
+        server
+            .route()
+            .delete("/v3/{domain}/" + table + "/{address}")
+            .build(
+                shared.service(
+                    AccessRight.OPERATE,
+                    new SuppressionEndpoint(suppressions, shared.context().trusted(), reason),
+                    MailgunErrors.FORMAT)));
+  }
 }

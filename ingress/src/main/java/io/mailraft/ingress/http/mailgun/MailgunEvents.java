@@ -63,9 +63,13 @@ public final class MailgunEvents {
         .filter(_ -> name(event).equals(FAILED));
   }
 
+  static String withoutBrackets(String messageId) {
+    return CharMatcher.anyOf("<> ").trimFrom(messageId);
+  }
+
   /** Returns the Message-ID without brackets. Ghost drops events that have none. */
   static String messageId(MessageEvent event) {
-    String id = CharMatcher.anyOf("<> ").trimFrom(event.message().envelope().getMessageId());
+    String id = withoutBrackets(event.message().envelope().getMessageId());
     return id.isEmpty() ? event.message().id().toString() : id;
   }
 
@@ -84,6 +88,7 @@ public final class MailgunEvents {
         Json.object()
             .put("id", id)
             .put("event", name(event))
+            .put("mailraft-message", event.message().id().toString())
             .put("timestamp", millis % 1000 == 0 ? seconds.add(FRACTION_MIN) : seconds)
             .put("recipient", recipient)
             .put("recipient-domain", recipient.substring(recipient.lastIndexOf('@') + 1));

@@ -114,7 +114,8 @@ public final class QueueAccess {
             + right.name().toLowerCase(Locale.ROOT));
   }
 
-  ReplicaFreshness freshness() {
+  /** Returns the checks of whether the data of this node is current. */
+  public ReplicaFreshness freshness() {
     return queue.freshness();
   }
 

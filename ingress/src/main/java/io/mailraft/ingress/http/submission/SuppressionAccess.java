@@ -109,6 +109,13 @@ public final class SuppressionAccess {
     return list.remove(entries, author(exchange));
   }
 
+  /** Like {@link #remove}, but keeps an entry that has got another reason meanwhile. */
+  public SuppressionList.Changed removeWithReason(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "remove suppressions", entries);
+    return list.removeWithReason(entries, author(exchange));
+  }
+
   /** Audits changes for the mail of others beforehand, because a failed call can change a part. */
   private void audit(HttpCall exchange, String action, List<Suppression> entries) {
     if (exchange.account().isEmpty()) {

@@ -2,20 +2,22 @@
 import { useRef, useState } from "preact/hooks";
 import { get, paths, put, remove } from "../../api.js";
 import { ChangeButton, edit, itemsOf, withoutEmpty } from "../../change.js";
-import { Check, Field, SecretDialog, html, list } from "../../ui.js";
+import { Check, Choice, Field, SecretDialog, html, list } from "../../ui.js";
 
 const SECTIONS = ["webhooks"];
 const USUAL_EVENTS = ["accepted", "delivered", "deferred", "bounced", "bounce-reported", "expired", "complained", "unsubscribed", "suppressed"];
+const FORMATS = [["standard", "Mailraft"], ["resend", "Resend"], ["mailgun", "Mailgun"], ["ses", "Amazon SES"], ["listmonk", "listmonk"], ["zonemta", "ZoneMTA"]];
 const SECRET_BYTES = 32;
 
 const pathOf = (name) => ["webhooks", "endpoints", name];
 const endpointOf = (values, name) => values.webhooks?.endpoints?.[name];
 
-function formOf({ url = "", events, accounts, allowedNetworks } = {}) {
+function formOf({ url = "", format = "standard", events, accounts, allowedNetworks } = {}) {
   const types = itemsOf(events);
   return {
     name: "",
     url,
+    format,
     events: types.filter((type) => USUAL_EVENTS.includes(type)),
     others: types.filter((type) => !USUAL_EVENTS.includes(type)).join(", "),
     accounts: itemsOf(accounts).join(", "),
@@ -29,6 +31,7 @@ function settingsOf(form, old) {
   return withoutEmpty({
     ...old,
     url: form.url.trim(),
+    format: form.format === "standard" && old.format !== "standard" ? undefined : form.format,
     events: items("events", [...form.events, ...list(form.others)]),
     accounts: items("accounts", form.accounts.split(",").map((name) => name.trim()).filter(Boolean)),
     allowedNetworks: items("allowedNetworks", list(form.networks)),
@@ -39,6 +42,7 @@ function Fields({ field, form }) {
   const toggle = (type) => (checked) => field("events").onInput(checked ? [...form.events, type] : form.events.filter((other) => other !== type));
   return html`
     <${Field} label="URL" type="url" placeholder="https://app.example.com/mail-events" required ...${field("url")} />
+    <${Choice} label="Format" options=${FORMATS} ...${field("format")} />
     <fieldset class="choices">
       <legend>Events (none chosen: all)</legend>
       ${USUAL_EVENTS.map((type) => html`<${Check} label=${type} value=${form.events.includes(type)} onInput=${toggle(type)} />`)}
