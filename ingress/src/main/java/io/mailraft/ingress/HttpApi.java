@@ -8,8 +8,6 @@ import io.mailraft.ingress.http.resend.ResendApi;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.ses.SesApi;
 import io.mailraft.ingress.http.ses.SesAuthenticator;
-import io.mailraft.ingress.http.ses.SesQuota;
-import io.mailraft.ingress.http.ses.SesSuppressions;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
@@ -47,8 +45,6 @@ public final class HttpApi implements AutoCloseable {
   private final ResendApi resend;
   private final MailgunApi mailgun;
   private final SesApi ses;
-  private final SesQuota sesQuota;
-  private final SesSuppressions sesSuppressions;
   private final SesAuthenticator signatures;
   private final SelfService selfService;
   private volatile boolean open;
@@ -90,16 +86,14 @@ public final class HttpApi implements AutoCloseable {
     events = new EventsApi(shared, queue::cluster);
     resend = new ResendApi(shared);
     mailgun = new MailgunApi(shared, suppressionAccess);
-    sesQuota = new SesQuota(shared, queue);
     signatures = new SesAuthenticator(shared, access);
-    ses = new SesApi(shared);
     selfService =
         new SelfService(
             shared,
             access.accounts(),
             () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
             audit);
-    sesSuppressions = new SesSuppressions(shared, suppressionAccess, selfService);
+    ses = new SesApi(shared, queue, suppressionAccess, selfService);
   }
 
   /**
@@ -114,8 +108,6 @@ public final class HttpApi implements AutoCloseable {
     resend.register(server);
     mailgun.register(server);
     ses.register(server);
-    sesQuota.register(server);
-    sesSuppressions.register(server);
     signatures.register(server);
     KeyEndpoints.register(server, selfService);
     AccountEndpoint.register(server, shared, queue);

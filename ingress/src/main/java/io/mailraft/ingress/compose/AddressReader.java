@@ -17,7 +17,7 @@ import java.util.List;
  * ...}}, or a list of both.
  */
 final class AddressReader {
-  private static final int LIST_CHARS_MAX = 4 << 20;
+  static final int LIST_CHARS_MAX = 4 << 20;
   private static final int FIELD_CHARS_MAX = 1_000;
 
   private final JsonReader reader;

@@ -96,7 +96,7 @@ final class HeaderFieldReader {
   private void value(String name, String path) throws IOException {
     switch (reader.token()) {
       case VALUE_STRING, VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT, VALUE_TRUE ->
-          add(factory.of(path, name, reader.scalar(HeaderField.VALUE_CHARS_MAX), false));
+          add(fields, factory.of(path, name, reader.scalar(HeaderField.VALUE_CHARS_MAX), false));
       case VALUE_NULL, VALUE_FALSE -> {}
       case START_OBJECT -> object(name, path);
       case START_ARRAY -> {
@@ -132,7 +132,7 @@ final class HeaderFieldReader {
       }
     }
     String quotedName = displayName.isEmpty() ? "" : HeaderEncoder.quoted(displayName) + " ";
-    add(factory.of(path, name, quotedName + value, prepared));
+    add(fields, factory.of(path, name, quotedName + value, prepared));
   }
 
   private boolean flag() throws IOException {
@@ -142,7 +142,8 @@ final class HeaderFieldReader {
     return reader.token() == JsonToken.VALUE_TRUE;
   }
 
-  private void add(HeaderField field) throws InputException {
+  /** Adds a field to those of a message or a part, unless its value is empty. */
+  static void add(List<HeaderField> fields, HeaderField field) throws InputException {
     if (fields.size() == FIELDS_MAX) {
       throw new InputException(
           Fault.INVALID_FIELD,

@@ -2,10 +2,13 @@ package io.mailraft.ingress.compose;
 
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.address.NamedAddress;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderWriter;
+import io.mailraft.mail.header.MessageDate;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.runtime.task.ComputePool;
@@ -19,7 +22,8 @@ import java.util.stream.Stream;
 
 /**
  * Message that a client described by fields, before it is composed. Created by {@link
- * MessageDraftReader}. Usable until the spool file of its strings is closed.
+ * MessageDraftReader} or {@link MessageDraftBuilder}. Usable until the spool file of its strings is
+ * closed.
  */
 public final class MessageDraft {
   List<NamedAddress> from = new ArrayList<>();
@@ -64,6 +68,11 @@ public final class MessageDraft {
   /** Returns the options for delivery status notifications. */
   public DsnOptions dsn() {
     return dsn;
+  }
+
+  /** Returns the Message-ID in brackets; empty if it is generated during the submission. */
+  public String messageId() {
+    return messageId;
   }
 
   /** Returns whether the client sent a complete message in {@code raw}. */
@@ -122,7 +131,7 @@ public final class MessageDraft {
         .anyMatch(Mailbox::needsUtf8);
   }
 
-  private static List<Mailbox> mailboxes(List<NamedAddress> list) {
+  static List<Mailbox> mailboxes(List<NamedAddress> list) {
     return list.stream().flatMap(namedAddress -> namedAddress.mailboxes().stream()).toList();
   }
 
@@ -165,6 +174,56 @@ public final class MessageDraft {
     out.write(headerSection.orElseThrow());
     // The parts are only encoded, in blocks, and the thread waits for the queue between them.
     new MessageComposer(this).writeTo(out);
+  }
+
+  /**
+   * Moves header fields such as Subject to the corresponding fields of the message if those are not
+   * set, as Nodemailer does.
+   */
+  void applyHeaderFields(AddressLimit limit) throws IOException {
+    boolean hasFrom = !from.isEmpty();
+    boolean hasSender = !sender.isEmpty();
+    boolean hasTo = !to.isEmpty();
+    boolean hasCc = !cc.isEmpty();
+    boolean hasBcc = !bcc.isEmpty();
+    boolean hasReplyTo = !replyTo.isEmpty();
+    List<HeaderField> others = new ArrayList<>();
+    for (HeaderField field : headers) {
+      switch (field.lowerCaseName()) {
+        case "from" -> addFromHeader(from, hasFrom, field, limit);
+        case "sender" -> addFromHeader(sender, hasSender, field, limit);
+        case "to" -> addFromHeader(to, hasTo, field, limit);
+        case "cc" -> addFromHeader(cc, hasCc, field, limit);
+        case "bcc" -> addFromHeader(bcc, hasBcc, field, limit);
+        case "reply-to" -> addFromHeader(replyTo, hasReplyTo, field, limit);
+        case "subject" -> subject = firstNonEmpty(subject, field.value());
+        case "message-id" ->
+            messageId = firstNonEmpty(messageId, MessageIds.messageId(field.path(), field.value()));
+        case "in-reply-to" ->
+            inReplyTo =
+                firstNonEmpty(inReplyTo, MessageIds.references(field.path(), field.value()));
+        case "references" ->
+            references =
+                firstNonEmpty(references, MessageIds.references(field.path(), field.value()));
+        case "date" -> date = firstNonEmpty(date, MessageDate.parse(field.path(), field.value()));
+        case "mime-version" -> {} // Every message has it, with the only value that exists.
+        default -> others.add(field);
+      }
+    }
+    headers = others;
+  }
+
+  /** Adds the addresses of a header field, unless the message has the corresponding field. */
+  private static void addFromHeader(
+      List<NamedAddress> addresses, boolean hasField, HeaderField header, AddressLimit limit)
+      throws InputException {
+    if (!hasField) {
+      addresses.addAll(AddressList.parse(header.path(), header.value(), limit));
+    }
+  }
+
+  private static String firstNonEmpty(String given, String header) {
+    return given.isEmpty() ? header : given;
   }
 
   private HeaderWriter headerFields() throws InputException {

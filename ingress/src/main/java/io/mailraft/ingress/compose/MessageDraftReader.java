@@ -7,10 +7,7 @@ import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
-import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
-import io.mailraft.mail.address.NamedAddress;
-import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.MessageDate;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.io.IOException;
@@ -24,7 +21,7 @@ import java.util.Optional;
  * Unknown fields are rejected, so that misspelled names are noticed.
  */
 public final class MessageDraftReader {
-  private static final int SUBJECT_CHARS_MAX = 8_000;
+  static final int SUBJECT_CHARS_MAX = 8_000;
   private static final int REFERENCES_CHARS_MAX = 15_000;
   private static final int WORD_CHARS_MAX = 1_000;
 
@@ -142,7 +139,7 @@ public final class MessageDraftReader {
       draftReader.field(field);
     }
     reader.end();
-    draftReader.applyHeaderFields();
+    draftReader.draft.applyHeaderFields(limit);
     return draftReader.draft;
   }
 
@@ -295,56 +292,5 @@ public final class MessageDraftReader {
       throw InputException.field(path, "must be one address; found " + senders.size());
     }
     return Optional.of(senders.getFirst().address());
-  }
-
-  /**
-   * Moves header fields such as Subject to the corresponding fields of the message if those are not
-   * set, as Nodemailer does.
-   */
-  private void applyHeaderFields() throws IOException {
-    boolean hasFrom = !draft.from.isEmpty();
-    boolean hasSender = !draft.sender.isEmpty();
-    boolean hasTo = !draft.to.isEmpty();
-    boolean hasCc = !draft.cc.isEmpty();
-    boolean hasBcc = !draft.bcc.isEmpty();
-    boolean hasReplyTo = !draft.replyTo.isEmpty();
-    List<HeaderField> others = new ArrayList<>();
-    for (HeaderField field : draft.headers) {
-      switch (field.lowerCaseName()) {
-        case "from" -> addAddresses(draft.from, hasFrom, field);
-        case "sender" -> addAddresses(draft.sender, hasSender, field);
-        case "to" -> addAddresses(draft.to, hasTo, field);
-        case "cc" -> addAddresses(draft.cc, hasCc, field);
-        case "bcc" -> addAddresses(draft.bcc, hasBcc, field);
-        case "reply-to" -> addAddresses(draft.replyTo, hasReplyTo, field);
-        case "subject" -> draft.subject = firstNonEmpty(draft.subject, field.value());
-        case "message-id" ->
-            draft.messageId =
-                firstNonEmpty(draft.messageId, MessageIds.messageId(field.path(), field.value()));
-        case "in-reply-to" ->
-            draft.inReplyTo =
-                firstNonEmpty(draft.inReplyTo, MessageIds.references(field.path(), field.value()));
-        case "references" ->
-            draft.references =
-                firstNonEmpty(draft.references, MessageIds.references(field.path(), field.value()));
-        case "date" ->
-            draft.date = firstNonEmpty(draft.date, MessageDate.parse(field.path(), field.value()));
-        case "mime-version" -> {} // Every message has it, with the only value that exists.
-        default -> others.add(field);
-      }
-    }
-    draft.headers = others;
-  }
-
-  /** Adds the addresses of a header field, unless the message has the corresponding field. */
-  private void addAddresses(List<NamedAddress> addresses, boolean hasField, HeaderField header)
-      throws InputException {
-    if (!hasField) {
-      addresses.addAll(AddressList.parse(header.path(), header.value(), limit));
-    }
-  }
-
-  private static String firstNonEmpty(String given, String header) {
-    return given.isEmpty() ? header : given;
   }
 }

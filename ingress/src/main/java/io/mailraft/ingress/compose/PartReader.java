@@ -21,8 +21,8 @@ import java.util.function.UnaryOperator;
 /** Reader of the parts of a message: attachments, alternatives, and texts that are objects. */
 final class PartReader {
   private static final String CALENDAR = "BEGIN:VCALENDAR";
-  private static final int PARTS_MAX = 1_000;
-  private static final int TYPE_CHARS_MAX = 500;
+  static final int PARTS_MAX = 1_000;
+  static final int TYPE_CHARS_MAX = 500;
   private static final int CID_CHARS_MAX = 500;
   private static final int WORD_CHARS_MAX = 40;
 
@@ -130,7 +130,7 @@ final class PartReader {
         }
         case "filename" -> {
           part.nameless = reader.isAbsent();
-          part.filename = filename();
+          part.filename = filename(reader.path(), shortString(FILENAME_BYTES_MAX));
         }
         case "contentType" -> part.contentType = shortString(TYPE_CHARS_MAX);
         case "contentDisposition" -> part.disposition = disposition(shortString(TYPE_CHARS_MAX));
@@ -229,10 +229,11 @@ final class PartReader {
     return HeaderEncoder.text(reader.path(), reader.scalar(maxChars), maxChars).strip();
   }
 
-  private String filename() throws IOException {
-    String name = shortString(FILENAME_BYTES_MAX);
+  /** Returns a file name after checking its length. */
+  static String filename(String path, String text) throws InputException {
+    String name = HeaderEncoder.text(path, text, FILENAME_BYTES_MAX).strip();
     if (name.getBytes(StandardCharsets.UTF_8).length > FILENAME_BYTES_MAX) {
-      throw reader.invalid("is longer than " + FILENAME_BYTES_MAX + " bytes");
+      throw InputException.field(path, "is longer than " + FILENAME_BYTES_MAX + " bytes");
     }
     return name.replace('\t', ' ');
   }

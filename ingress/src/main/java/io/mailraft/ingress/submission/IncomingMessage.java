@@ -101,6 +101,12 @@ public final class IncomingMessage implements AutoCloseable {
     headers.completeFrom(sender);
   }
 
+  /** Hides a message that is never delivered from all hooks. Must be called before the content. */
+  public void skipHooks() {
+    hooks.close();
+    hooks = HookChain.NONE;
+  }
+
   /** Returns whether hooks read the message. */
   public boolean hasHooks() {
     return hooks.hasMessageHooks();

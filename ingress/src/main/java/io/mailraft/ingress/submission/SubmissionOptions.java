@@ -34,6 +34,9 @@ public record SubmissionOptions(
   /** Maximum length of a tag, in characters. */
   public static final int TAG_CHARS_MAX = 64;
 
+  /** Maximum length of the metadata, in bytes. */
+  public static final int METADATA_BYTES_MAX = 4 << 10;
+
   /** No options. */
   public static final SubmissionOptions NONE =
       new SubmissionOptions(List.of(), "", 0, 0, Optional.empty(), Optional.empty());

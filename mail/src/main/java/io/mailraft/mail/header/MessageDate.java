@@ -59,7 +59,7 @@ public final class MessageDate {
   }
 
   /** Returns the time in a Date header field (RFC 5322 3.3); empty if it is invalid. */
-  static Optional<Instant> instant(String value) {
+  public static Optional<Instant> instant(String value) {
     String date = withoutZoneName(value.strip());
     return READ.stream()
         .flatMap(format -> read(format, date).stream())

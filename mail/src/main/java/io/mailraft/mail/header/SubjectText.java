@@ -22,13 +22,7 @@ public final class SubjectText {
    * @param value value of the Subject field, unfolded
    */
   public static String of(String value) {
-    String encoded = cut(value, ENCODED_CHARS_MAX);
-    String decoded;
-    try {
-      decoded = encoded.contains("=?") ? MimeUtility.decodeText(encoded) : encoded;
-    } catch (UnsupportedEncodingException e) {
-      decoded = encoded;
-    }
+    String decoded = decoded(value);
     StringBuilder text = new StringBuilder(Math.min(decoded.length(), CHARS_MAX));
     for (int i = 0; i < decoded.length() && text.length() <= CHARS_MAX; i++) {
       char c = decoded.charAt(i);
@@ -40,6 +34,16 @@ public final class SubjectText {
       }
     }
     return cut(text.toString(), CHARS_MAX).strip();
+  }
+
+  /** Decodes the first 8,000 characters of an unstructured field, and changes nothing else. */
+  public static String decoded(String value) {
+    String encoded = cut(value, ENCODED_CHARS_MAX);
+    try {
+      return encoded.contains("=?") ? MimeUtility.decodeText(encoded) : encoded;
+    } catch (UnsupportedEncodingException e) {
+      return encoded;
+    }
   }
 
   /** Returns the first characters of a text, without half of a surrogate pair at the end. */

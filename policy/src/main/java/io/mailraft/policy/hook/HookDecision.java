@@ -70,6 +70,18 @@ public record HookDecision(
     this(sender, defer, zone, dkim, hold, discard, priority, List.of());
   }
 
+  /** Returns the decision not to deliver a message. A long reason is shortened. */
+  public static HookDecision discarded(String reason) {
+    return new HookDecision(
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.of(StoredTexts.shortened(reason, REASON_CHARS_MAX)),
+        Optional.empty());
+  }
+
   /** Returns this decision with a further note, unless it has the maximum. */
   HookDecision withNote(String text) {
     return new HookDecision(

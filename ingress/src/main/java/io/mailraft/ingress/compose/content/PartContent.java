@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Content of a MIME part from JSON: text, or bytes in a text encoding. Can be read several times,
- * always as a stream.
+ * Content of a MIME part from a request: text, or bytes in a text encoding. Can be read several
+ * times, always as a stream.
  */
 public final class PartContent {
 
@@ -28,19 +28,19 @@ public final class PartContent {
     PERCENT
   }
 
-  private final Optional<JsonStrings> text;
+  private final Optional<FieldValue> text;
   private final Coding coding;
   private final int skippedBytes;
 
   /** Content that was given as a list of bytes, and has no coding. */
   private final Optional<Supplier<InputStream>> bytes;
 
-  private PartContent(Optional<JsonStrings> text, Coding coding, int skippedBytes) {
+  private PartContent(Optional<FieldValue> text, Coding coding, int skippedBytes) {
     this(text, coding, skippedBytes, Optional.empty());
   }
 
   private PartContent(
-      Optional<JsonStrings> text,
+      Optional<FieldValue> text,
       Coding coding,
       int skippedBytes,
       Optional<Supplier<InputStream>> bytes) {
@@ -56,6 +56,11 @@ public final class PartContent {
   }
 
   public static PartContent of(JsonStrings text) {
+    return of(FieldValue.of(text));
+  }
+
+  /** Returns a text in UTF-8. */
+  public static PartContent of(FieldValue text) {
     return new PartContent(Optional.of(text), Coding.UTF8, 0);
   }
 
@@ -65,7 +70,7 @@ public final class PartContent {
    * @param skippedBytes length of the ASCII text at its start that is not content
    */
   static PartContent of(JsonStrings text, int skippedBytes, Coding coding) {
-    return new PartContent(Optional.of(text), coding, skippedBytes);
+    return new PartContent(Optional.of(FieldValue.of(text)), coding, skippedBytes);
   }
 
   /** Returns the same string with another encoding. */
@@ -112,7 +117,7 @@ public final class PartContent {
     if (text.isEmpty()) {
       return new ByteArrayInputStream(new byte[0]);
     }
-    InputStream utf8 = text.get().utf8();
+    InputStream utf8 = text.get().open();
     utf8.skipNBytes(skippedBytes);
     return switch (coding) {
       case UTF8 -> utf8;
@@ -134,7 +139,7 @@ public final class PartContent {
     if (text.isEmpty()) {
       return false;
     }
-    try (InputStream in = text.get().utf8()) {
+    try (InputStream in = text.get().open()) {
       return new String(in.readNBytes(start.length()), StandardCharsets.ISO_8859_1).equals(start);
     }
   }

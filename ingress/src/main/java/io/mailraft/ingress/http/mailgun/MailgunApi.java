@@ -21,6 +21,14 @@ public final class MailgunApi {
 
   /** Registers the calls with a server. */
   public void register(ServerBuilder server) {
+    MessageEndpoints messages = new MessageEndpoints(shared.context(), shared.spools());
+    server
+        .route()
+        .post("/v3/{domain}/messages")
+        .build(shared.submitService(messages::send, MailgunErrors.FORMAT))
+        .route()
+        .post("/v3/{domain}/messages.mime")
+        .build(shared.submitService(messages::sendMime, MailgunErrors.FORMAT));
     server
         .route()
         .get("/v3/{domain}/events")

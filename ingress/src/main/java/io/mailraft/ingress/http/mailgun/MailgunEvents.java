@@ -31,6 +31,7 @@ public final class MailgunEvents {
           EventKind.EVENT_BOUNCE_REPORTED, FAILED,
           EventKind.EVENT_EXPIRED, FAILED,
           EventKind.EVENT_SUPPRESSED, FAILED,
+          EventKind.EVENT_CANCELLED, FAILED,
           EventKind.EVENT_COMPLAINED, "complained",
           EventKind.EVENT_UNSUBSCRIBED, "unsubscribed");
 
@@ -115,6 +116,7 @@ public final class MailgunEvents {
       case EVENT_ACCEPTED -> addStatus(item, what, 250).put("description", "Queued");
       case EVENT_DELIVERED -> addStatus(item, what, code(what, 250));
       case EVENT_DEFERRED -> addStatus(item.put("reason", "generic"), what, code(what, 451));
+      case EVENT_CANCELLED -> addStatus(item.put("reason", "generic"), what, 550);
       case EVENT_EXPIRED -> addStatus(item.put("reason", "old"), what, code(what, 451));
       case EVENT_BOUNCED, EVENT_BOUNCE_REPORTED ->
           addStatus(

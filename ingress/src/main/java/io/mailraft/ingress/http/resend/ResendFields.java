@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.resend;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.value.TextForm;
+import io.mailraft.ingress.http.submission.OptionsBuilder;
 import io.mailraft.ingress.http.v1.ApiFieldReader;
 import io.mailraft.ingress.http.v1.SendAt;
 import io.mailraft.ingress.json.JsonReader;
@@ -10,7 +11,6 @@ import io.mailraft.queue.model.RequestKey;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,12 +23,13 @@ final class ResendFields implements ApiFieldReader {
 
   private final JsonReader reader;
   private final InstantSource clock;
-  private final List<String> tags = new ArrayList<>();
+  private final OptionsBuilder options;
   private Optional<Instant> sendAt = Optional.empty();
 
   ResendFields(JsonReader reader, InstantSource clock) {
     this.reader = reader;
     this.clock = clock;
+    this.options = new OptionsBuilder(clock);
   }
 
   @Override
@@ -47,6 +48,7 @@ final class ResendFields implements ApiFieldReader {
       case "scheduled_at" -> {
         if (!reader.isAbsent()) {
           sendAt = Optional.of(SendAt.read(reader, clock.instant()));
+          options.sendAt(reader.path(), sendAt.get());
         }
       }
       case "tags" -> readTags();
@@ -87,15 +89,7 @@ final class ResendFields implements ApiFieldReader {
     }
     while (reader.next() != JsonToken.END_ARRAY) {
       String tag = readTag();
-      if (tag.length() > SubmissionOptions.TAG_CHARS_MAX
-          || tags.size() == SubmissionOptions.TAGS_MAX) {
-        throw reader.invalid(
-            "at most %d tags are possible, each with %d characters for name and value"
-                .formatted(SubmissionOptions.TAGS_MAX, SubmissionOptions.TAG_CHARS_MAX - 1));
-      }
-      if (!tags.contains(tag)) {
-        tags.add(tag);
-      }
+      options.tag(reader.path(), tag);
     }
   }
 
@@ -131,7 +125,6 @@ final class ResendFields implements ApiFieldReader {
 
   @Override
   public SubmissionOptions options(Optional<RequestKey> key) {
-    long millis = sendAt.filter(clock.instant()::isBefore).map(Instant::toEpochMilli).orElse(0L);
-    return new SubmissionOptions(tags, "", millis, 0, Optional.empty(), key);
+    return options.build(key);
   }
 }

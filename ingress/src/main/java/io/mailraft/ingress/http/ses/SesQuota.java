@@ -3,7 +3,6 @@ package io.mailraft.ingress.http.ses;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Maps;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.config.quota.Quota;
@@ -26,7 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The quotas of an account in the form of SES: {@code GetSendQuota} and {@code GetAccount}. */
-public final class SesQuota {
+final class SesQuota {
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
 
   /** Value of SES for an unlimited number of messages in a day. */
@@ -38,26 +37,22 @@ public final class SesQuota {
   private final SubmissionEndpoints shared;
   private final ClusterControl queue;
 
-  public SesQuota(SubmissionEndpoints shared, ClusterControl queue) {
+  SesQuota(SubmissionEndpoints shared, ClusterControl queue) {
     this.shared = shared;
     this.queue = queue;
   }
 
   /** Registers the call of version 2 with a server. */
-  public void register(ServerBuilder server) {
+  void register(ServerBuilder server) {
     server
         .route()
         .get("/v2/email/account")
         .build(shared.statusService(this::getAccount, SesErrors.V2));
   }
 
-  /** Serves {@code GetSendQuota} of version 1. */
-  void getSendQuota(HttpCall exchange) throws ApiException {
-    exchange.respond(
-        HttpStatus.OK,
-        MediaType.XML_UTF_8,
-        QueryResponse.result(
-            "GetSendQuota", Maps.transformValues(quota(exchange), String::valueOf)));
+  /** Returns the result of {@code GetSendQuota} of version 1. */
+  Map<String, String> sendQuota(HttpCall exchange) throws ApiException {
+    return Maps.transformValues(quota(exchange), String::valueOf);
   }
 
   private void getAccount(HttpCall exchange) throws IOException {

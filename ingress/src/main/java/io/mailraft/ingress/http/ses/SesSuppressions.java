@@ -27,7 +27,7 @@ import java.util.Set;
  * Calls of version 2 for the suppression list of the client's account. SES has no entries for
  * single mailing lists, so these calls ignore them.
  */
-public final class SesSuppressions {
+final class SesSuppressions {
   private static final String PATH = "/v2/email/suppression/addresses";
   private static final String ADDRESS = "EmailAddress";
   private static final String REASON = "Reason";
@@ -43,14 +43,14 @@ public final class SesSuppressions {
   /**
    * @param bodies reads the bodies of requests
    */
-  public SesSuppressions(SubmissionEndpoints shared, SuppressionAccess access, SelfService bodies) {
+  SesSuppressions(SubmissionEndpoints shared, SuppressionAccess access, SelfService bodies) {
     this.shared = shared;
     this.access = access;
     this.bodies = bodies;
   }
 
   /** Registers the calls with a server. */
-  public void register(ServerBuilder server) {
+  void register(ServerBuilder server) {
     server
         .route()
         .get(PATH)

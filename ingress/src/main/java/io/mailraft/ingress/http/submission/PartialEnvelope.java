@@ -81,7 +81,7 @@ public record PartialEnvelope(String sender, List<String> recipients) {
             : to.stream());
   }
 
-  private static PartialEnvelope of(Stream<String> senders, Stream<String> recipients) {
+  static PartialEnvelope of(Stream<String> senders, Stream<String> recipients) {
     return new PartialEnvelope(
         senders.flatMap(PartialEnvelope::addresses).findFirst().orElse(""),
         recipients.flatMap(PartialEnvelope::addresses).toList());

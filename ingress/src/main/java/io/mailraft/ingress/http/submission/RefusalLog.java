@@ -60,6 +60,13 @@ public final class RefusalLog {
     return part;
   }
 
+  /** Like {@link #addPart()}, for a message with the sender from {@link #onAddresses}. */
+  public RefusalLog addPart(String recipient) {
+    RefusalLog part = addPart();
+    part.partial = partial.map(all -> new PartialEnvelope(all.sender(), List.of(recipient)));
+    return part;
+  }
+
   void onClient(ApiClient known) {
     client = Optional.of(known);
   }
@@ -74,6 +81,11 @@ public final class RefusalLog {
     if (envelope.isEmpty()) {
       partial = Optional.of(PartialEnvelope.ofJson(json.readNBytes(PartialEnvelope.START_BYTES)));
     }
+  }
+
+  /** Called with address lists that have not been checked, before the envelope is known. */
+  public void onAddresses(List<String> senders, List<String> recipients) {
+    partial = Optional.of(PartialEnvelope.of(senders.stream(), recipients.stream()));
   }
 
   /** Called after the message is accepted. A later failure of the request is no refusal. */
@@ -92,7 +104,7 @@ public final class RefusalLog {
       parts.forEach(part -> part.onRefused(error));
       return;
     }
-    if (!ended && envelope.isEmpty()) {
+    if (!ended && envelope.isEmpty() && partial.isEmpty()) {
       byte[] start = exchange.bodyStart(BODY_WAIT);
       partial =
           Optional.of(

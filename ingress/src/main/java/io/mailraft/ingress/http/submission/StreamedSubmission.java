@@ -34,6 +34,9 @@ import java.util.Optional;
  * message with its envelope. Closing without a commit discards the message. Lines may end in LF.
  */
 public final class StreamedSubmission implements AutoCloseable {
+  /** Code of the error if a hook refuses the message or a recipient permanently. */
+  public static final String REFUSED = "Refused";
+
   private static final Duration HOOK_RETRY = Duration.ofSeconds(5);
   private static final int BLOCK_BYTES = 16 << 10;
 
@@ -202,10 +205,30 @@ public final class StreamedSubmission implements AutoCloseable {
    * @throws ApiException if a hook rejects the message or cannot be called
    */
   public MessageId commit(MailEnvelope mail, DsnOptions dsn) throws IOException, QueueException {
+    return commit(mail, dsn, HookDecision.NONE);
+  }
+
+  /**
+   * Stores a message whose deliveries are cancelled at once, so that the client gets an event for
+   * recipients that were refused. Hooks do not see the message. No content must have been written.
+   *
+   * @param mail envelope; its recipients need not be valid
+   * @param reason reason in the event
+   */
+  public MessageId commitCancelled(Writer content, MailEnvelope mail, String reason)
+      throws IOException, QueueException {
+    message.skipHooks();
+    copy(content);
+    end();
+    return commit(mail, DsnOptions.NONE, HookDecision.discarded(reason));
+  }
+
+  private MessageId commit(MailEnvelope mail, DsnOptions dsn, HookDecision given)
+      throws IOException, QueueException {
     check(mail, dsn, context);
     ClientInfo clientInfo = client.clientInfo();
     try {
-      HookDecision decision = decision(clientInfo, mail);
+      HookDecision decision = given.with(decision(clientInfo, mail));
       ClientEnvelope envelope =
           new ClientEnvelope(
               mail.sender(),
@@ -226,7 +249,7 @@ public final class StreamedSubmission implements AutoCloseable {
     return e.isTemporary()
         ? new ApiException(
             HttpStatus.SERVICE_UNAVAILABLE, "TryLater", e.text(), Optional.of(HOOK_RETRY))
-        : new ApiException(HttpStatus.FORBIDDEN, "Refused", e.text());
+        : new ApiException(HttpStatus.FORBIDDEN, REFUSED, e.text());
   }
 
   /**

@@ -4,9 +4,9 @@
  * <h2>Purpose</h2>
  *
  * {@link io.mailraft.ingress.http.submission.StreamedSubmission} receives a raw message as a stream
- * and normalizes its line ends. {@link io.mailraft.ingress.http.submission.JsonMessageSubmitter}
- * submits messages that are described in JSON. {@link
- * io.mailraft.ingress.http.submission.ApiClient} is the client of a request.
+ * and normalizes its line ends. {@link io.mailraft.ingress.http.submission.DraftSubmitter} submits
+ * messages that are described in JSON. {@link io.mailraft.ingress.http.submission.ApiClient} is the
+ * client of a request.
  *
  * <h2>Invariants</h2>
  *

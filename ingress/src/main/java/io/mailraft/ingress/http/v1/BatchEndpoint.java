@@ -9,6 +9,7 @@ import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.BatchRunner;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
@@ -33,7 +34,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -58,10 +58,6 @@ public final class BatchEndpoint implements RefusalLog.Call {
 
   private static final Duration STAGING_RETRY = Duration.ofMillis(100);
   private static final int STAGING_TRIES_MAX = 200;
-
-  /** Memory of the batches of all APIs. */
-  private static final BatchMemoryLimiter MEMORY =
-      new BatchMemoryLimiter(HeapShare.BATCH_TEMPLATES.limit() + HeapShare.BATCH_MESSAGES.limit());
 
   private static final int STRING_CHARS_MAX = 1 << 20;
   private static final HeapBudget UNLIMITED = new HeapBudget(Long.MAX_VALUE);
@@ -145,7 +141,7 @@ public final class BatchEndpoint implements RefusalLog.Call {
       BatchResponse results = format.response(resultSpool, parts.messages().size());
       int templateBytes = parts.template().map(BatchReader.Range::length).orElse(0);
       Optional<HeapReservation> memory =
-          MEMORY.tryAcquireTemplate(exchange.clientName(), templateBytes);
+          BatchRunner.tryAcquireTemplate(exchange.clientName(), templateBytes);
       if (memory.isEmpty()) {
         throw busy();
       }
@@ -236,7 +232,7 @@ public final class BatchEndpoint implements RefusalLog.Call {
                       index, items.get(index), batch, () -> commit(messages.get(index), submitted));
                   return index;
                 })));
-        await(commits);
+        BatchRunner.await(commits);
       }
     } finally {
       messages.forEach(StagedMessage::close);
@@ -261,7 +257,7 @@ public final class BatchEndpoint implements RefusalLog.Call {
       try {
         Thread.sleep(STAGING_RETRY); // The budget has no waiters that it could wake.
       } catch (InterruptedException e) {
-        throw interrupted(e);
+        throw BatchRunner.interrupted(e);
       }
     }
   }
@@ -290,68 +286,20 @@ public final class BatchEndpoint implements RefusalLog.Call {
     }
   }
 
-  /** Work for one message of a batch. */
-  @FunctionalInterface
-  private interface Step {
-    void run(int index) throws IOException;
-  }
-
   /** Submission of one message. */
   @FunctionalInterface
   private interface Submission {
     MessageSubmitter.Submitted run() throws IOException, QueueException;
   }
 
-  /**
-   * Runs a step for all messages, and waits for its end. Starts no further message if the client
-   * has left, because a template lets a small request cause a long time of work.
-   */
-  private void forEach(HttpCall exchange, List<BatchReader.Item> items, Batch batch, Step step)
+  private static void forEach(
+      HttpCall exchange, List<BatchReader.Item> items, Batch batch, BatchRunner.Step step)
       throws IOException {
-    List<Future<?>> running = new ArrayList<>();
-    try (ExecutorService threads =
-        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("batch-", 0).factory())) {
-      for (int i = 0; i < items.size(); i++) {
-        exchange.checkClientWaits();
-        int index = i;
-        BatchReader.Item item = items.get(index);
-        int bytes = item.range().length() + batch.templateBytes();
-        // Before the thread starts, because a waiting thread for each message would fill the heap.
-        MEMORY.acquireMessage(bytes);
-        running.add(
-            threads.submit(() -> {
-              try {
-                step.run(index);
-              } finally {
-                MEMORY.releaseMessage(bytes);
-              }
-              return index;
-            }));
-      }
-      await(running);
-    } catch (InterruptedException e) {
-      throw interrupted(e);
-    }
-  }
-
-  private static IOException interrupted(InterruptedException cause) {
-    Thread.currentThread().interrupt();
-    return new IOException("interrupted while processing a batch", cause);
-  }
-
-  private static void await(List<Future<?>> running) throws IOException {
-    try {
-      for (Future<?> future : running) {
-        future.get();
-      }
-    } catch (InterruptedException e) {
-      throw interrupted(e);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof IOException failure) {
-        throw new IOException("cannot write the results of a batch", failure);
-      }
-      throw new IllegalStateException("submission of a batch message failed", e);
-    }
+    BatchRunner.forEach(
+        exchange,
+        items.size(),
+        index -> items.get(index).range().length() + batch.templateBytes(),
+        step);
   }
 
   /** Submits a message and records its result. A failure does not affect other messages. */
@@ -409,8 +357,7 @@ public final class BatchEndpoint implements RefusalLog.Call {
   }
 
   /**
-   * Returns an unlimited reservation, because {@link BatchMemoryLimiter} already accounts for the
-   * memory.
+   * Returns an unlimited reservation, because {@link BatchRunner} already accounts for the memory.
    */
   private static HeapReservation heap() {
     return UNLIMITED.share("batches");

@@ -3,8 +3,8 @@ package io.mailraft.ingress.http.v1;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
-import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.json.RequestFingerprint;
@@ -55,10 +55,10 @@ public final class MessageSubmitter {
    *
    * @param sendAt requested time of delivery, if one was given
    */
-  public record Submitted(JsonMessageSubmitter.Submitted submission, Optional<Instant> sendAt) {
+  public record Submitted(DraftSubmitter.Submitted submission, Optional<Instant> sendAt) {
     /** Returns the result after the commit of a staged message has returned this id. */
     Submitted committedAs(MessageId id) {
-      return new Submitted(new JsonMessageSubmitter.Submitted(submission.mail(), id), sendAt);
+      return new Submitted(new DraftSubmitter.Submitted(submission.mail(), id), sendAt);
     }
   }
 
@@ -86,9 +86,8 @@ public final class MessageSubmitter {
               reader, AddressLimit.of(context.maxRecipients(), heap), optionsReader);
       Optional<RequestKey> key =
           idempotencyKey.flatMap(header -> fingerprint.map(hash -> header.with(hash.value())));
-      JsonMessageSubmitter.Submitted submission =
-          JsonMessageSubmitter.submit(
-              draft, context, client, optionsReader.options(key), heap, log);
+      DraftSubmitter.Submitted submission =
+          DraftSubmitter.submit(draft, context, client, optionsReader.options(key), heap, log);
       return new Submitted(submission, optionsReader.sendAtGiven());
     }
   }

@@ -3,8 +3,8 @@ package io.mailraft.ingress.http.v1;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
-import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.mail.address.Mailbox;
@@ -51,7 +51,7 @@ final class MessagesEndpoint implements RefusalLog.Call {
   record Accepted(
       @Nullable Integer status, String id, String from, List<String> to, @Nullable String sendAt) {
     static Accepted of(@Nullable Integer status, MessageSubmitter.Submitted submitted) {
-      JsonMessageSubmitter.Submitted submission = submitted.submission();
+      DraftSubmitter.Submitted submission = submitted.submission();
       return new Accepted(
           status,
           submission.id().toString(),

@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * SubmissionOptions}.
  */
 final class SubmissionOptionsReader implements ApiFieldReader {
-  static final int METADATA_BYTES_MAX = 4 << 10;
+  private static final int METADATA_BYTES_MAX = SubmissionOptions.METADATA_BYTES_MAX;
   private static final int WORD_CHARS_MAX = 100;
 
   private final JsonReader reader;

@@ -4,8 +4,8 @@ import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
-import io.mailraft.ingress.http.submission.JsonMessageSubmitter;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.json.JsonReader;
@@ -37,8 +37,8 @@ final class SendEndpoint implements RefusalLog.Call {
             new JsonReader(exchange.body(), spool, heap, context.maxMessageBytes())) {
       MessageDraft draft =
           MessageDraftReader.read(reader, AddressLimit.of(context.maxRecipients(), heap));
-      JsonMessageSubmitter.Submitted submitted =
-          JsonMessageSubmitter.submit(draft, context, client, SubmissionOptions.NONE, heap, log);
+      DraftSubmitter.Submitted submitted =
+          DraftSubmitter.submit(draft, context, client, SubmissionOptions.NONE, heap, log);
       log.onAccepted();
       // The response follows the return of submit: a majority now has the message on disk (I1).
       SubmissionSupport.respond(exchange, submitted.mail(), submitted.id());

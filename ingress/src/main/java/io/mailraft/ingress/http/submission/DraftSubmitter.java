@@ -10,9 +10,9 @@ import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 import java.util.Optional;
 
-/** Submitter of messages that were described in JSON. */
-public final class JsonMessageSubmitter {
-  private JsonMessageSubmitter() {}
+/** Submitter of messages that a client has described by fields. */
+public final class DraftSubmitter {
+  private DraftSubmitter() {}
 
   /**
    * Message that was committed to the queue.

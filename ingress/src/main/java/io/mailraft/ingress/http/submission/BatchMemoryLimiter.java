@@ -1,4 +1,4 @@
-package io.mailraft.ingress.http.v1;
+package io.mailraft.ingress.http.submission;
 
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;

@@ -1,4 +1,4 @@
-package io.mailraft.ingress.http.v1;
+package io.mailraft.ingress.http.submission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,285 @@
+package io.mailraft.ingress.http.mailgun;
+
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import io.mailraft.ingress.compose.MessageDraft;
+import io.mailraft.ingress.compose.MessageDraftBuilder;
+import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
+import io.mailraft.ingress.compose.content.FieldValue;
+import io.mailraft.ingress.http.server.ApiError;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.ErrorMapper;
+import io.mailraft.ingress.http.submission.BatchRunner;
+import io.mailraft.ingress.http.submission.DraftSubmitter;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RefusalLog;
+import io.mailraft.ingress.http.submission.StreamedSubmission;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.address.Mailbox;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.RequestKey;
+import io.mailraft.runtime.memory.HeapReservation;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
+
+/**
+ * One request with {@code recipient-variables}: each address in {@code to} gets its own message.
+ *
+ * <p>Mailgun's response has no result for each recipient. So a fault of one recipient becomes a
+ * message that is cancelled at once, for which the client gets the event {@code failed}. Any other
+ * fault stops the batch, and the client gets an error.
+ *
+ * <p>Clients repeat the whole batch after an error. With the variable {@code email-id}, each
+ * message has an idempotency key, so that the repetition sends only the missing ones.
+ */
+final class Batch {
+  private static final String MAILING_ID = "v:email-id";
+
+  /** The tag of Ghost's newsletters. */
+  private static final String GHOST_TAG = "bulk-email";
+
+  /** The key alone identifies a message of a batch. */
+  private static final byte[] NO_FINGERPRINT = new byte[RequestKey.BYTES];
+
+  private static final int WORD_CHARS_MAX = 4 << 10;
+
+  private final HttpSubmissionContext context;
+  private final MessageEndpoints.Request request;
+  private final List<BatchRecipient> recipients;
+  private final List<RefusalLog> logs = new ArrayList<>();
+  private final RecipientVariables variables;
+  private final boolean isOfGhost;
+
+  /** Identity of the mailing; empty if the client has not named it. */
+  private final Optional<HashCode> mailing;
+
+  /** Message-ID of all messages, unless the form has one. */
+  private final String defaultId;
+
+  /** Message-IDs of the accepted messages, by their position. */
+  private final NavigableMap<Integer, String> accepted = new ConcurrentSkipListMap<>();
+
+  /** Faults that can be those of single recipients, by their position. */
+  private final NavigableMap<Integer, IOException> refused = new ConcurrentSkipListMap<>();
+
+  /** The first fault that stops the batch. */
+  private final AtomicReference<Optional<Exception>> failure =
+      new AtomicReference<>(Optional.empty());
+
+  /**
+   * Reads the recipients and their variables.
+   *
+   * @param values file for the variables
+   */
+  Batch(HttpSubmissionContext context, MessageEndpoints.Request request, SpoolFile values)
+      throws IOException {
+    this.context = context;
+    this.request = request;
+    this.recipients =
+        BatchRecipient.parse(request.form().addresses(MessageForm.TO, request.heap()));
+    List<MessageForm.Field> given = request.form().all(MessageForm.VARIABLES);
+    if (given.size() > 1) {
+      throw InputException.field(MessageForm.VARIABLES, "must occur only once");
+    }
+    MessageForm.Field field = given.getFirst();
+    this.variables =
+        new RecipientVariables(
+            field.value(), field.source().length(), BatchRecipient::key, values, request.heap());
+    this.isOfGhost = hasTag(request, GHOST_TAG);
+    this.mailing = mailing(request.form(), isOfGhost);
+    this.defaultId =
+        request.messageId(
+            key(recipients.getFirst())
+                .map(key -> UUID.nameUUIDFromBytes(key.hash().toByteArray()))
+                .orElseGet(UUID::randomUUID));
+  }
+
+  private static boolean hasTag(MessageEndpoints.Request request, String tag) throws IOException {
+    for (MessageForm.Field field : request.form().all("o:tag")) {
+      if (field.value().string(WORD_CHARS_MAX, request.heap()).equals(tag)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Ghost's id names one newsletter, whose text and variables can differ between attempts. Other
+   * clients can use one id for many mailings, so all of their fields count.
+   */
+  private static Optional<HashCode> mailing(MessageForm form, boolean isOfGhost)
+      throws IOException {
+    if (form.all(MAILING_ID).isEmpty()) {
+      return Optional.empty();
+    }
+    Hasher hash = Hashing.sha256().newHasher();
+    for (MessageForm.Field field : isOfGhost ? form.all(MAILING_ID) : form.fields()) {
+      if (!field.name().equals(MessageForm.TO) && !field.name().equals(MessageForm.VARIABLES)) {
+        field.source().addTo(hash);
+      }
+    }
+    return Optional.of(hash.hash());
+  }
+
+  private Optional<RequestKey> key(BatchRecipient recipient) throws IOException {
+    if (mailing.isEmpty()) {
+      return Optional.empty();
+    }
+    byte[] values = isOfGhost ? new byte[0] : variables.bytes(recipient.key());
+    // The line ends make the key distinct from those of the header Idempotency-Key.
+    String key =
+        String.join(
+            "\n",
+            "mailgun",
+            mailing.get().toString(),
+            Hashing.sha256().hashBytes(values).toString(),
+            recipient.key());
+    return Optional.of(RequestKey.of(request.client().user(), key, NO_FINGERPRINT));
+  }
+
+  /**
+   * Submits all messages.
+   *
+   * @return Message-ID of the first message, after a majority of nodes has all of them on disk (I1)
+   */
+  String submit() throws IOException, QueueException {
+    for (BatchRecipient recipient : recipients) {
+      logs.add(request.log().addPart(recipient.mailbox().address()));
+    }
+    forEach(this::submitMessage);
+    if (accepted.isEmpty() && !refused.isEmpty()) {
+      // A fault that all recipients have is one of the request.
+      throw refused.firstEntry().getValue();
+    }
+    forEach(this::recordRefusal);
+    return accepted.isEmpty() ? defaultId : accepted.firstEntry().getValue();
+  }
+
+  /** Work for one recipient. */
+  @FunctionalInterface
+  private interface Step {
+    void run(int index, HeapReservation heap) throws IOException, QueueException;
+  }
+
+  /** Runs a step for each recipient, until one fails. */
+  private void forEach(Step step) throws IOException, QueueException {
+    BatchRunner.forEach(
+        request.exchange(),
+        recipients.size(),
+        index -> variables.length(recipients.get(index).key()),
+        index -> {
+          try (HeapReservation heap = context.heap().share(request.exchange().clientName())) {
+            if (failure.get().isEmpty()) {
+              step.run(index, heap);
+            }
+          } catch (IOException | QueueException | RuntimeException e) {
+            failure.updateAndGet(first -> first.or(() -> Optional.of(e)));
+          }
+        });
+    if (failure.get().isPresent()) {
+      throw incomplete(failure.get().orElseThrow());
+    }
+  }
+
+  private ApiException incomplete(Exception cause) {
+    ApiError error = ErrorMapper.of(cause, "a batch of the Mailgun API");
+    String text =
+        accepted.isEmpty()
+            ? error.message()
+            : "%s; the messages for %d of %d recipients were accepted, and a repetition of the batch %s"
+                .formatted(
+                    error.message(),
+                    accepted.size(),
+                    recipients.size(),
+                    mailing.isPresent()
+                        ? "sends only the others"
+                        : "sends them again, because it has no " + MAILING_ID);
+    return new ApiException(error.status(), error.code(), text, error.retryAfter());
+  }
+
+  private void submitMessage(int index, HeapReservation heap) throws IOException, QueueException {
+    BatchRecipient recipient = recipients.get(index);
+    if (recipient.fault().isPresent()) {
+      return;
+    }
+    try {
+      MailgunOptions options = new MailgunOptions(context.clock());
+      MessageDraft draft = draft(recipient.mailbox(), substitution(recipient), options, heap);
+      if (options.isTest()) {
+        draft.check();
+      } else {
+        DraftSubmitter.submit(
+            draft, context, request.client(), options.build(key(recipient)), heap, logs.get(index));
+      }
+      logs.get(index).onAccepted();
+      accepted.put(index, draft.messageId());
+    } catch (InputException e) {
+      if (e.fault() == InputException.Fault.BUSY) {
+        throw e;
+      }
+      refused.put(index, e);
+    } catch (ApiException e) {
+      if (!e.code().equals(StreamedSubmission.REFUSED)) {
+        throw e;
+      }
+      refused.put(index, e);
+    }
+  }
+
+  private MessageDraft draft(
+      Mailbox to,
+      UnaryOperator<FieldValue> substitution,
+      MailgunOptions options,
+      HeapReservation heap)
+      throws IOException {
+    MessageDraftBuilder builder = new MessageDraftBuilder(context.maxRecipients(), heap);
+    builder.address(AddressField.TO, to);
+    return request.form().draft(builder, options, substitution, defaultId, heap);
+  }
+
+  private UnaryOperator<FieldValue> substitution(BatchRecipient recipient) throws IOException {
+    Map<String, byte[]> values = RecipientVariables.values(variables.bytes(recipient.key()));
+    values.put("recipient_email", recipient.mailbox().address().getBytes(StandardCharsets.UTF_8));
+    values.put("recipient_name", recipient.mailbox().name().getBytes(StandardCharsets.UTF_8));
+    return text ->
+        new FieldValue(
+            text.path(),
+            () -> new SubstitutingInputStream(text, values, context.maxMessageBytes()));
+  }
+
+  /** Stores the cancelled message of a recipient who gets no mail. */
+  private void recordRefusal(int index, HeapReservation heap) throws IOException, QueueException {
+    BatchRecipient recipient = recipients.get(index);
+    Optional<IOException> fault = Optional.ofNullable(refused.get(index)).or(recipient::fault);
+    if (fault.isEmpty()) {
+      return;
+    }
+    ApiError error = ErrorMapper.of(fault.get(), "a batch of the Mailgun API");
+    MailgunOptions options = new MailgunOptions(context.clock());
+    request.form().readOptions(options, heap);
+    // The variables of the recipient are left out, because they can be the cause of the fault.
+    MessageDraftBuilder builder = new MessageDraftBuilder(context.maxRecipients(), heap);
+    builder.address(AddressField.BCC, recipient.mailbox());
+    MessageDraft draft = request.form().summary(builder, defaultId);
+    if (!options.isTest()) {
+      try (StreamedSubmission submission =
+          new StreamedSubmission(
+              context, request.client(), options.build(key(recipient)), false, heap)) {
+        submission.commitCancelled(
+            draft::writeTo, draft.envelope().orElseThrow(), "not accepted: " + error.message());
+      }
+    }
+    logs.get(index).onRefused(error);
+  }
+}

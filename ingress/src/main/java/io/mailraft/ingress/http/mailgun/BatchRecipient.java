@@ -1,0 +1,112 @@
+package io.mailraft.ingress.http.mailgun;
+
+import com.google.common.base.CharMatcher;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.address.AddressList;
+import io.mailraft.mail.address.Mailbox;
+import io.mailraft.mail.syntax.HeaderEncoder;
+import io.mailraft.queue.shard.row.StoredTexts;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Recipient of a batch.
+ *
+ * @param mailbox the address; with a fault, the text of the client, by which it finds the event
+ * @param key the address with a normalized domain, by which its variables are found
+ * @param fault reason for which the address cannot get mail
+ */
+record BatchRecipient(Mailbox mailbox, String key, Optional<IOException> fault) {
+  /** The limit of Mailgun. */
+  private static final int RECIPIENTS_MAX = 1_000;
+
+  /** Length of an invalid address that is stored. */
+  private static final int INVALID_CHARS_MAX = 254;
+
+  /** Domain of invalid addresses in the queue (RFC 6761 6.4). */
+  private static final String INVALID = "invalid";
+
+  /**
+   * Returns the distinct recipients in the fields {@code to}. An invalid address does not affect
+   * the others.
+   *
+   * @throws InputException if there are none or too many, or a list cannot be split
+   */
+  static List<BatchRecipient> parse(List<String> lists) throws InputException {
+    Map<String, BatchRecipient> recipients = new LinkedHashMap<>();
+    int count = 0;
+    for (String list : lists) {
+      for (int start = 0, end; start < list.length(); start = end + 1) {
+        end = endOfItem(list, start);
+        for (BatchRecipient recipient : of(list.substring(start, end))) {
+          if (++count > RECIPIENTS_MAX) {
+            throw new InputException(
+                InputException.Fault.TOO_MANY_RECIPIENTS,
+                "to: a batch has at most " + RECIPIENTS_MAX + " recipients; split it");
+          }
+          recipients.putIfAbsent(recipient.key(), recipient);
+        }
+      }
+    }
+    if (recipients.isEmpty()) {
+      throw new InputException(
+          InputException.Fault.NO_RECIPIENTS, "to: the batch has no recipient");
+    }
+    return List.copyOf(recipients.values());
+  }
+
+  /** Returns the position of the next comma outside of quotes and comments, or the end. */
+  private static int endOfItem(String list, int start) {
+    boolean quoted = false;
+    int comments = 0;
+    for (int i = start; i < list.length(); i++) {
+      char c = list.charAt(i);
+      if (c == '\\') {
+        i++;
+      } else if (c == '"' && comments == 0) {
+        quoted = !quoted;
+      } else if (!quoted && (c == '(' || c == ')')) {
+        comments = Math.max(0, comments + (c == '(' ? 1 : -1));
+      } else if (c == ',' && !quoted && comments == 0) {
+        return i;
+      }
+    }
+    return list.length();
+  }
+
+  private static List<BatchRecipient> of(String item) throws InputException {
+    if (item.isBlank()) {
+      return List.of();
+    }
+    try {
+      return AddressList.parse(MessageForm.TO, item).stream()
+          .flatMap(named -> named.mailboxes().stream())
+          .map(mailbox -> new BatchRecipient(mailbox, mailbox.address(), Optional.empty()))
+          .toList();
+    } catch (InputException e) {
+      if (CharMatcher.anyOf(",;").matchesAnyOf(item) && CharMatcher.is('@').countIn(item) > 1) {
+        throw e; // One event would hide the loss of several recipients.
+      }
+      String text = HeaderEncoder.withoutControls(item).strip();
+      int open = text.lastIndexOf('<');
+      if (open >= 0 && text.endsWith(">")) {
+        text = text.substring(open + 1, text.length() - 1);
+      }
+      text = StoredTexts.shortened(text, INVALID_CHARS_MAX);
+      Mailbox invalid = new Mailbox("", text.contains("@") ? text : text + "@" + INVALID, INVALID);
+      return List.of(new BatchRecipient(invalid, key(text), Optional.of(e)));
+    }
+  }
+
+  /** Returns the {@link #key} of an address without a name. */
+  static String key(String address) {
+    try {
+      return Mailbox.of(MessageForm.TO, "", address.strip()).address();
+    } catch (InputException e) {
+      return address; // Its recipient, if there is one, has this fault, too.
+    }
+  }
+}

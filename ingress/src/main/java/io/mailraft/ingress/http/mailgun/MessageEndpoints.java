@@ -1,0 +1,161 @@
+package io.mailraft.ingress.http.mailgun;
+
+import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.ingress.compose.MessageDraft;
+import io.mailraft.ingress.compose.MessageDraftBuilder;
+import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
+import io.mailraft.ingress.http.form.FormReader;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.DraftSubmitter;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.RawMessage;
+import io.mailraft.ingress.http.submission.RefusalLog;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.spool.Spool;
+import io.mailraft.mail.spool.SpoolFile;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.json.Json;
+import io.mailraft.runtime.memory.HeapReservation;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/** The calls that send mail: {@code POST /v3/DOMAIN/messages} and {@code messages.mime}. */
+final class MessageEndpoints {
+  private final HttpSubmissionContext context;
+  private final Spool spools;
+
+  /**
+   * Request whose form has been read.
+   *
+   * @param idDomain right side of the Message-IDs that are generated
+   */
+  record Request(
+      HttpCall exchange,
+      ApiClient client,
+      MessageForm form,
+      String idDomain,
+      HeapReservation heap,
+      RefusalLog log) {
+
+    /** Returns a Message-ID in brackets. */
+    String messageId(UUID unique) {
+      return "<" + unique + "@" + idDomain + ">";
+    }
+  }
+
+  /** Submission of the mail of a request. */
+  @FunctionalInterface
+  private interface Submission {
+    /** Returns the Message-ID after a majority of nodes has the mail on disk (I1). */
+    String submit(Request request) throws IOException, QueueException;
+  }
+
+  MessageEndpoints(HttpSubmissionContext context, Spool spools) {
+    this.context = context;
+    this.spools = spools;
+  }
+
+  void send(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
+    serve(exchange, log, this::submitFields);
+  }
+
+  void sendMime(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
+    serve(exchange, log, this::submitMime);
+  }
+
+  private void serve(HttpCall exchange, RefusalLog log, Submission submission)
+      throws IOException, QueueException {
+    RequestPreconditions.check(exchange, context, FormReader::isForm, FormReader.TYPES);
+    if (!exchange.queryNames().isEmpty()) {
+      throw new InputException(
+          InputException.Fault.INVALID_PARAMETER,
+          "the parameter %s must be in the form, not in the URL"
+              .formatted(InputException.quoted(exchange.queryNames().iterator().next())));
+    }
+    String id;
+    try (HeapReservation heap = context.heap().share(exchange.clientName());
+        SpoolFile spool = spools.begin()) {
+      MessageForm form =
+          new MessageForm(FormReader.read(exchange, spool, heap, context.maxMessageBytes()));
+      String idDomain = DomainName.of(exchange.path("domain")).orElse(context.hostname());
+      // The list of refusals has the addresses also if the account is suspended.
+      log.onAddresses(form.addresses("from", heap), form.addresses(MessageForm.TO, heap));
+      ApiClient client = RequestPreconditions.sender(exchange, context, log);
+      id = submission.submit(new Request(exchange, client, form, idDomain, heap, log));
+      log.onAccepted();
+    }
+    // Clients compare the status and the first word of the text.
+    exchange.json(
+        HttpStatus.OK, Json.of(Json.object().put("id", id).put("message", "Queued. Thank you.")));
+  }
+
+  private String submitFields(Request request) throws IOException, QueueException {
+    if (!request.form().all(MessageForm.VARIABLES).isEmpty()) {
+      try (SpoolFile values = spools.begin()) {
+        return new Batch(context, request, values).submit();
+      }
+    }
+    MessageDraftBuilder builder = new MessageDraftBuilder(context.maxRecipients(), request.heap());
+    for (MessageForm.Field to : request.form().all(MessageForm.TO)) {
+      builder.addresses(AddressField.TO, to.value());
+    }
+    MailgunOptions options = new MailgunOptions(context.clock());
+    String id = request.messageId(UUID.randomUUID());
+    MessageDraft draft =
+        request.form().draft(builder, options, UnaryOperator.identity(), id, request.heap());
+    if (options.isTest()) {
+      draft.check();
+    } else {
+      DraftSubmitter.submit(
+          draft,
+          context,
+          request.client(),
+          options.build(Optional.empty()),
+          request.heap(),
+          request.log());
+    }
+    return draft.messageId();
+  }
+
+  private String submitMime(Request request) throws IOException, QueueException {
+    for (MessageForm.Field field : request.form().fields()) {
+      if (!List.of(MessageForm.TO, "message").contains(field.name())
+          && !MailgunOptions.isOption(field.name())) {
+        throw field.value().invalid("is not supported together with a MIME message");
+      }
+    }
+    List<MessageForm.Field> files = request.form().all("message");
+    if (files.size() != 1) {
+      throw InputException.field("message", "one MIME message is required; found " + files.size());
+    }
+    // Unlike other APIs, Mailgun never takes the recipients from the header section.
+    List<String> to = request.form().addresses(MessageForm.TO, request.heap());
+    if (to.isEmpty()) {
+      throw InputException.field(MessageForm.TO, "is missing; name all recipients, including Bcc");
+    }
+    MailgunOptions options = new MailgunOptions(context.clock());
+    request.form().readOptions(options, request.heap());
+    RawMessage message =
+        new RawMessage("message", files.getFirst().value().open(), context, request.heap());
+    message.takeInstructions(field -> {
+      boolean isOption = MailgunOptions.isHeader(field.name());
+      if (isOption) {
+        options.header(RawMessage.path(field), field.name(), RawMessage.text(field));
+      }
+      return isOption;
+    });
+    String id = message.messageId(request.messageId(UUID.randomUUID()));
+    MailEnvelope mail = message.envelope(Optional.empty(), to);
+    if (!options.isTest()) {
+      message.submit(mail, request.client(), options.build(Optional.empty()), request.log());
+    }
+    return id;
+  }
+}

@@ -1,0 +1,188 @@
+package io.mailraft.ingress.http.mailgun;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.ingress.compose.MessageDraft;
+import io.mailraft.ingress.compose.MessageDraftBuilder;
+import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
+import io.mailraft.ingress.compose.MessageDraftBuilder.TextType;
+import io.mailraft.ingress.compose.content.FieldValue;
+import io.mailraft.ingress.compose.content.PartContent;
+import io.mailraft.ingress.http.form.FormField;
+import io.mailraft.mail.header.HeaderField;
+import io.mailraft.runtime.memory.HeapReservation;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** The fields of a request that sends mail. Immutable, so the messages of a batch can share it. */
+final class MessageForm {
+  static final String TO = "to";
+  static final String VARIABLES = "recipient-variables";
+
+  private static final Set<String> FILES = Set.of("attachment", "inline", "message");
+  private static final CharMatcher DIGIT = CharMatcher.inRange('0', '9');
+
+  private final List<Field> fields = new ArrayList<>();
+
+  /**
+   * Field of the form.
+   *
+   * @param name name without an index in brackets
+   */
+  record Field(String name, FieldValue value, FormField source) {}
+
+  /**
+   * @throws io.mailraft.mail.InputException if a text is not valid UTF-8
+   */
+  MessageForm(List<FormField> form) throws IOException {
+    for (FormField field : form) {
+      String name = withoutIndex(field.name());
+      fields.add(new Field(name, FILES.contains(name) ? field.binary() : field.text(), field));
+    }
+  }
+
+  /** Libraries for PHP and Ruby repeat a field as {@code to[0]} or {@code to[]}. */
+  private static String withoutIndex(String name) {
+    int open = name.lastIndexOf('[');
+    boolean hasIndex =
+        open > 0
+            && !name.startsWith("v:")
+            && name.endsWith("]")
+            && DIGIT.matchesAllOf(name.substring(open + 1, name.length() - 1));
+    return hasIndex ? name.substring(0, open) : name;
+  }
+
+  List<Field> fields() {
+    return fields;
+  }
+
+  /** Returns the fields with a name that are not empty. */
+  List<Field> all(String name) {
+    return fields.stream()
+        .filter(field -> field.name().equals(name) && field.source().length() > 0)
+        .toList();
+  }
+
+  /** Returns the address lists in all fields with a name. */
+  List<String> addresses(String name, HeapReservation heap) throws IOException {
+    List<String> lists = new ArrayList<>();
+    for (Field field : all(name)) {
+      lists.add(MessageDraftBuilder.addressList(field.value(), heap));
+    }
+    return lists;
+  }
+
+  /**
+   * Reads all fields except {@code to} and {@code recipient-variables} into a message and its
+   * options.
+   *
+   * @param substitution inserts the variables of a recipient into a text
+   * @param defaultId Message-ID unless the form has one
+   * @throws io.mailraft.mail.InputException if a field is invalid or not supported
+   */
+  MessageDraft draft(
+      MessageDraftBuilder draft,
+      MailgunOptions options,
+      UnaryOperator<FieldValue> substitution,
+      String defaultId,
+      HeapReservation heap)
+      throws IOException {
+    for (Field field : fields) {
+      String name = field.name();
+      FieldValue text = substitution.apply(field.value());
+      switch (name) {
+        case TO, VARIABLES -> {}
+        case "from" -> draft.addresses(AddressField.FROM, field.value());
+        case "cc" -> draft.addresses(AddressField.CC, field.value());
+        case "bcc" -> draft.addresses(AddressField.BCC, field.value());
+        case "subject" -> draft.subject(text);
+        case "text" -> draft.text(TextType.PLAIN, text);
+        case "html" -> draft.text(TextType.HTML, text);
+        case "amp-html" -> draft.text(TextType.AMP, text);
+        case "attachment", "inline" -> draft.attachment(attachment(field));
+        default -> {
+          if (name.startsWith("h:")) {
+            header(draft, options, name.substring(2), text, heap);
+          } else if (MailgunOptions.isOption(name)) {
+            options.field(text.path(), name, text.string(HeaderField.VALUE_CHARS_MAX, heap));
+          } else if (name.equals("template") || name.startsWith("t:")) {
+            throw text.invalid("stored templates are not supported; send html or text");
+          } else {
+            throw text.invalid("is not a supported field of a message");
+          }
+        }
+      }
+    }
+    return draft.build("from", TO, defaultId);
+  }
+
+  /** Returns a message with only sender and subject, for a recipient who gets no mail. */
+  MessageDraft summary(MessageDraftBuilder draft, String id) throws IOException {
+    for (Field field : fields) {
+      switch (field.name()) {
+        case "from" -> draft.addresses(AddressField.FROM, field.value());
+        case "subject" -> draft.subject(field.value());
+        default -> {}
+      }
+    }
+    return draft.build("from", TO, id);
+  }
+
+  /** Reads only the options, without the variables of a recipient. */
+  void readOptions(MailgunOptions options, HeapReservation heap) throws IOException {
+    for (Field field : fields) {
+      if (MailgunOptions.isOption(field.name())) {
+        FieldValue value = field.value();
+        options.field(value.path(), field.name(), value.string(HeaderField.VALUE_CHARS_MAX, heap));
+      }
+    }
+  }
+
+  private static MessageDraftBuilder.Attachment attachment(Field field) throws IOException {
+    FormField file = field.source();
+    if (file.filename().isEmpty()) {
+      throw field.value().invalid("must be a file with a name, in multipart/form-data");
+    }
+    boolean inline = field.name().equals("inline");
+    return new MessageDraftBuilder.Attachment(
+        file.path(),
+        PartContent.ofBytes(file::open),
+        file.filename(),
+        file.contentType(),
+        inline ? file.filename() : "",
+        "",
+        inline);
+  }
+
+  private static void header(
+      MessageDraftBuilder draft,
+      MailgunOptions options,
+      String name,
+      FieldValue field,
+      HeapReservation heap)
+      throws IOException {
+    String value = field.string(HeaderField.VALUE_CHARS_MAX, heap);
+    if (MailgunOptions.isHeader(name)) {
+      options.header(field.path(), name, value.strip());
+    } else {
+      boolean isUnsubscribe = AsciiCase.equal(name, "list-unsubscribe");
+      draft.header(field.path(), name, isUnsubscribe ? withoutMailgunLinks(value) : value);
+    }
+  }
+
+  /**
+   * Removes entries such as {@code <%tag_unsubscribe_email%>}, for which Mailgun inserts its own
+   * addresses. Gmail ignores the whole field if an entry is no URI.
+   */
+  private static String withoutMailgunLinks(String entries) {
+    return Splitter.on(',')
+        .splitToStream(entries)
+        .filter(entry -> !(entry.strip().startsWith("<%") && entry.strip().endsWith("%>")))
+        .collect(Collectors.joining(","));
+  }
+}

@@ -1,0 +1,236 @@
+package io.mailraft.ingress.http.ses;
+
+import com.google.common.base.Splitter;
+import io.mailraft.config.value.AsciiCase;
+import io.mailraft.ingress.compose.MessageDraftBuilder;
+import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
+import io.mailraft.ingress.compose.MessageDraftBuilder.TextType;
+import io.mailraft.ingress.compose.content.FieldValue;
+import io.mailraft.ingress.compose.content.PartContent;
+import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.ApiClient;
+import io.mailraft.ingress.http.submission.DraftSubmitter;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
+import io.mailraft.ingress.http.submission.OptionsBuilder;
+import io.mailraft.ingress.http.submission.RawMessage;
+import io.mailraft.ingress.http.submission.RefusalLog;
+import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.header.HeaderField;
+import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.RequestKey;
+import io.mailraft.runtime.memory.HeapReservation;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Submitter of the email of one request, in either version of the API. */
+final class SesEmail {
+  /** The name under which SES shows the configuration set among the tags of its events. */
+  private static final String CONFIGURATION_SET = "ses:configuration-set:";
+
+  /** The AWS SDKs send one value in all attempts of a call. */
+  private static final String INVOCATION_ID = "amz-sdk-invocation-id";
+
+  private final SesRequest request;
+  private final SesRequest.Names names;
+  private final HttpSubmissionContext context;
+  private final HeapReservation heap;
+  private final OptionsBuilder options;
+
+  SesEmail(
+      SesRequest request,
+      SesRequest.Names names,
+      HttpSubmissionContext context,
+      HeapReservation heap) {
+    this.request = request;
+    this.names = names;
+    this.context = context;
+    this.heap = heap;
+    this.options = new OptionsBuilder(context.clock());
+  }
+
+  /**
+   * Submits the email. Returns after a majority of nodes has it on disk (I1).
+   *
+   * @param fingerprint SHA-256 of the request
+   * @return id of the message, or of the earlier one that the request repeats
+   * @throws InputException if a field is invalid, or is not supported
+   */
+  MessageId submit(HttpCall exchange, byte[] fingerprint, RefusalLog log)
+      throws IOException, QueueException {
+    Optional<FieldValue> from = request.take(names.from());
+    Optional<FieldValue> returnPath = request.take(names.returnPath());
+    List<FieldValue> to = request.takeAll("Destination.ToAddresses");
+    List<FieldValue> cc = request.takeAll("Destination.CcAddresses");
+    List<FieldValue> bcc = request.takeAll("Destination.BccAddresses");
+    List<String> recipients = new ArrayList<>();
+    for (List<FieldValue> list : List.of(to, cc, bcc, request.takeAll(names.rawDestinations()))) {
+      recipients.addAll(addresses(list));
+    }
+    log.onAddresses(addresses(from.stream().toList()), recipients);
+    ApiClient client = RequestPreconditions.sender(exchange, context, log);
+    // The line end makes the key distinct from those of the header Idempotency-Key.
+    Optional<RequestKey> key =
+        exchange
+            .header(INVOCATION_ID)
+            .filter(id -> !id.isBlank())
+            .map(id -> RequestKey.of(client.user(), "ses\n" + id, fingerprint));
+    readTags();
+
+    Optional<FieldValue> raw = request.take(names.raw());
+    if (raw.isPresent()) {
+      request.checkAllTaken();
+      Optional<String> sender =
+          addresses(returnPath.or(() -> from).stream().toList()).stream().findFirst();
+      RawMessage message =
+          new RawMessage(raw.get().path(), base64(raw.get()).open(), context, heap);
+      message.takeInstructions(this::readHeader);
+      return message.submit(message.envelope(sender, recipients), client, options.build(key), log);
+    }
+
+    MessageDraftBuilder draft = new MessageDraftBuilder(context.maxRecipients(), heap);
+    add(draft, AddressField.FROM, from.stream().toList());
+    add(draft, AddressField.TO, to);
+    add(draft, AddressField.CC, cc);
+    add(draft, AddressField.BCC, bcc);
+    add(draft, AddressField.REPLY_TO, request.takeAll("ReplyToAddresses"));
+    if (returnPath.isPresent()) {
+      draft.envelopeSender(returnPath.get());
+    }
+    boolean hasContent = readContent(draft);
+    request.checkAllTaken();
+    if (!hasContent) {
+      throw InputException.field(names.content(), "is missing");
+    }
+    return DraftSubmitter.submit(
+            draft.build(names.from(), "Destination", ""),
+            context,
+            client,
+            options.build(key),
+            heap,
+            log)
+        .id();
+  }
+
+  private List<String> addresses(List<FieldValue> fields) throws IOException {
+    List<String> lists = new ArrayList<>();
+    for (FieldValue field : fields) {
+      lists.add(MessageDraftBuilder.addressList(field, heap));
+    }
+    return lists;
+  }
+
+  private static void add(MessageDraftBuilder draft, AddressField field, List<FieldValue> lists)
+      throws IOException {
+    for (FieldValue list : lists) {
+      draft.addresses(field, list);
+    }
+  }
+
+  private static PartContent base64(FieldValue value) {
+    return PartContent.of(value).in(PartContent.Coding.BASE64);
+  }
+
+  private void readTags() throws IOException {
+    for (String tag : request.items(names.tags())) {
+      options.tag(names.tags(), text(tag + ".Name") + ":" + text(tag + ".Value"));
+    }
+    configurationSet(text("ConfigurationSetName"));
+  }
+
+  /** A configuration set has no effect here, so a long name must not stop the mail. */
+  private void configurationSet(String name) throws InputException {
+    if (!name.isEmpty() && options.accepts(CONFIGURATION_SET + name)) {
+      options.tag("ConfigurationSetName", CONFIGURATION_SET + name);
+    }
+  }
+
+  /** Returns whether the request has any content. */
+  private boolean readContent(MessageDraftBuilder draft) throws IOException {
+    String content = names.content();
+    boolean isPresent = request.has(content);
+    Optional<FieldValue> subject = data(content + ".Subject");
+    if (subject.isPresent()) {
+      draft.subject(subject.get());
+    }
+    for (TextType type : List.of(TextType.PLAIN, TextType.HTML)) {
+      Optional<FieldValue> text =
+          data(content + (type == TextType.HTML ? ".Body.Html" : ".Body.Text"));
+      if (text.isPresent()) {
+        draft.text(type, text.get());
+      }
+    }
+    for (String header : request.items(content + ".Headers")) {
+      String name = text(header + ".Name");
+      String value = text(header + ".Value");
+      if (!readHeader(header, name, value)) {
+        draft.header(header, name, value);
+      }
+    }
+    for (String file : request.items(content + ".Attachments")) {
+      // Base64 gives each reader the same bytes as any other transfer encoding.
+      var _ = request.take(file + ".ContentTransferEncoding");
+      draft.attachment(
+          new MessageDraftBuilder.Attachment(
+              file,
+              base64(request.take(file + ".RawContent").orElse(FieldValue.of(file, ""))),
+              text(file + ".FileName"),
+              text(file + ".ContentType"),
+              text(file + ".ContentId"),
+              text(file + ".ContentDescription"),
+              AsciiCase.equal(text(file + ".ContentDisposition"), "inline")));
+    }
+    return isPresent;
+  }
+
+  /** Returns a text. The message has it in UTF-8, which can express each other charset. */
+  private Optional<FieldValue> data(String name) {
+    var _ = request.take(name + ".Charset");
+    return request.take(name + ".Data");
+  }
+
+  private String text(String name) throws IOException {
+    Optional<FieldValue> value = request.take(name);
+    return value.isPresent() ? value.get().string(HeaderField.VALUE_CHARS_MAX, heap) : "";
+  }
+
+  private boolean readHeader(HeaderFields.Field field) throws InputException {
+    return AsciiCase.startsWith(field.name(), "x-")
+        && readHeader(RawMessage.path(field), field.name(), RawMessage.text(field));
+  }
+
+  /** Reads the instructions in a header field. Returns whether the field must be removed. */
+  private boolean readHeader(String path, String name, String value) throws InputException {
+    switch (AsciiCase.lower(name)) {
+      case "x-ses-configuration-set" -> configurationSet(value);
+      case "x-ses-message-tags" -> {
+        for (String tag : Splitter.on(',').trimResults().omitEmptyStrings().split(value)) {
+          options.tag(path, String.join(":", Splitter.on('=').limit(2).trimResults().split(tag)));
+        }
+      }
+      case "x-ses-source-arn", "x-ses-from-arn", "x-ses-return-path-arn" -> {}
+      case "x-ses-list-management-options" -> throw InputException.field(path, "is not supported");
+      // Anymail expects these two in events. For SES they are ordinary fields, with any value.
+      case "x-tag" -> {
+        if (options.accepts(value)) {
+          options.tag(path, value);
+        }
+        return false;
+      }
+      case "x-metadata" -> {
+        if (OptionsBuilder.parseMetadata(value).isPresent()) {
+          options.metadata(path, value);
+        }
+        return false;
+      }
+      default -> {
+        return false;
+      }
+    }
+    return true;
+  }
+}

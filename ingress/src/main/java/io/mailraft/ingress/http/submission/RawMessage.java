@@ -1,0 +1,163 @@
+package io.mailraft.ingress.http.submission;
+
+import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.ingress.submission.SubmissionOptions;
+import io.mailraft.mail.InputException;
+import io.mailraft.mail.InputException.Fault;
+import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.HeaderSectionEnd;
+import io.mailraft.mail.header.SubjectText;
+import io.mailraft.mail.smtp.DsnOptions;
+import io.mailraft.queue.model.MessageId;
+import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.memory.HeapReservation;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Complete message from a client, in whose header section the APIs of other providers expect
+ * instructions, such as {@code X-Mailgun-Tag}. Only the header section is in memory.
+ */
+public final class RawMessage {
+  private static final int BLOCK_BYTES = 4 << 10;
+
+  /** Heap for each byte of the header section: the growing buffer, its copies, and the values. */
+  private static final int HEAP_PER_BYTE = 6;
+
+  private final HttpSubmissionContext context;
+  private final HeapReservation heap;
+  private final InputStream rest;
+
+  /** The header section, and the bytes of the body that were read with it. */
+  private byte[] start;
+
+  /** Reader of the instructions in header fields. */
+  @FunctionalInterface
+  public interface Instructions {
+    /** Reads a field, and returns whether it must be removed from the message. */
+    boolean take(HeaderFields.Field field) throws IOException;
+  }
+
+  /**
+   * Reads the header section of a message. Its lines can end with LF alone.
+   *
+   * @param path name of the field with the message, for error messages
+   * @throws InputException if the message is empty, or its header section is too large
+   */
+  public RawMessage(
+      String path, InputStream content, HttpSubmissionContext context, HeapReservation heap)
+      throws IOException {
+    this.context = context;
+    this.heap = heap;
+    this.rest = content;
+    ByteArrayOutputStream read = new ByteArrayOutputStream();
+    HeaderSectionEnd end = new HeaderSectionEnd();
+    byte[] block = new byte[BLOCK_BYTES];
+    for (int count = content.read(block); count >= 0; count = content.read(block)) {
+      InputException.take(heap, (long) HEAP_PER_BYTE * count, () -> path);
+      read.write(block, 0, count);
+      if (end.find(block, 0, count) >= 0) {
+        break;
+      }
+      if (read.size() > context.limits().maxHeaderBytes()) {
+        throw new InputException(
+            Fault.TOO_LARGE,
+            "%s: the header section is larger than the limit of %d bytes"
+                .formatted(path, context.limits().maxHeaderBytes()));
+      }
+    }
+    if (read.size() == 0) {
+      throw InputException.field(path, "is empty");
+    }
+    start = read.toByteArray();
+  }
+
+  /** Returns the name of a header field for error messages. */
+  public static String path(HeaderFields.Field field) {
+    return "the header " + InputException.quoted(field.name());
+  }
+
+  /** Returns the value of a header field, with its encoded words decoded (RFC 2047). */
+  public static String text(HeaderFields.Field field) {
+    return SubjectText.decoded(field.readableValue());
+  }
+
+  /**
+   * Returns the envelope, with missing parts from the header fields.
+   *
+   * @param sender envelope sender, which can have a name
+   * @param recipients address lists
+   * @throws InputException if an address is invalid, or there is no sender or no recipient
+   */
+  public MailEnvelope envelope(Optional<String> sender, List<String> recipients)
+      throws InputException {
+    return new HeaderEnvelope(sender, recipients, AddressLimit.of(context.maxRecipients(), heap))
+        .with(headers());
+  }
+
+  private HeaderFields headers() {
+    return HeaderFields.parse(start);
+  }
+
+  /** Passes each header field to a reader, and removes those that the reader has taken. */
+  public void takeInstructions(Instructions instructions) throws IOException {
+    ByteArrayOutputStream kept = new ByteArrayOutputStream(start.length);
+    int copied = 0;
+    for (HeaderFields.Field field : headers()) {
+      if (instructions.take(field)) {
+        kept.write(start, copied, field.start() - copied);
+        copied = field.end();
+      }
+    }
+    kept.write(start, copied, start.length - copied);
+    start = kept.toByteArray();
+  }
+
+  /**
+   * Returns the Message-ID, and adds it if the message has none.
+   *
+   * @param defaultId id in brackets, in ASCII
+   */
+  public String messageId(String defaultId) {
+    Optional<String> own = headers().value("message-id");
+    if (own.isEmpty()) {
+      ByteArrayOutputStream completed = new ByteArrayOutputStream();
+      completed.writeBytes(("Message-ID: " + defaultId + "\r\n").getBytes(StandardCharsets.UTF_8));
+      completed.writeBytes(start);
+      start = completed.toByteArray();
+    }
+    return own.orElse(defaultId);
+  }
+
+  /**
+   * Submits the message. Returns after a majority of nodes has it on disk (I1).
+   *
+   * @return id of the message, or of the earlier one that the request repeats
+   * @throws QueueException if the queue rejected the message, or if the result is unknown
+   * @throws IOException if the message is invalid or cannot be read
+   */
+  public MessageId submit(
+      MailEnvelope mail, ApiClient client, SubmissionOptions options, RefusalLog log)
+      throws IOException, QueueException {
+    log.onEnvelope(mail);
+    StreamedSubmission.check(mail, DsnOptions.NONE, context);
+    Optional<MessageId> earlier = context.context().known(options);
+    if (earlier.isPresent()) {
+      return earlier.get();
+    }
+    try (StreamedSubmission submission =
+        new StreamedSubmission(context, client, options, false, heap)) {
+      submission.copy(out -> {
+        out.write(start);
+        rest.transferTo(out);
+      });
+      submission.end();
+      return submission.commit(mail, DsnOptions.NONE);
+    }
+  }
+}

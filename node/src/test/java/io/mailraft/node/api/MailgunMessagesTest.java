@@ -1,0 +1,444 @@
+package io.mailraft.node.api;
+
+import static io.mailraft.node.rig.TestNode.TIMEOUT;
+import static io.mailraft.node.rig.TestNode.account;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
+import io.mailraft.node.rig.Forms;
+import io.mailraft.node.rig.HttpCaller;
+import io.mailraft.node.rig.Inbox;
+import io.mailraft.node.rig.TestNode;
+import io.mailraft.testkit.SmtpSink.Received;
+import io.mailraft.testkit.cluster.Await;
+import jakarta.mail.Multipart;
+import jakarta.mail.Part;
+import jakarta.mail.internet.MimeMessage;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The calls of Mailgun's API that send mail. */
+@InTier(Tier.CLUSTER)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class MailgunMessagesTest {
+  private static final String MESSAGES = "/v3/mg.example.com/messages";
+  private static final String MIME = MESSAGES + ".mime";
+
+  private TestNode node;
+  private HttpCaller shop;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    node =
+        TestNode.in(directory)
+            .http("maxMessageBytes: 2097152, auth: { required: true }")
+            .start(
+                """
+                zones: { default: { $SINK } }
+                quotas: { accounts: { limited: { messages: 3/day } } }
+                hooks:
+                  scripts:
+                    customers:
+                      code: |
+                        function recipient(client, sender, address) {
+                          if (address === 'refused@example.net') return refuse(550, '5.1.1', 'Unknown customer');
+                        }
+                """);
+    node.setAccount(account("shop", "example.com"));
+    shop = node.http().as("shop");
+  }
+
+  @AfterAll
+  void stop() throws IOException {
+    node.close();
+  }
+
+  private static JsonNode json(int status, HttpResponse<String> response) throws IOException {
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+    return new ObjectMapper().readTree(response.body());
+  }
+
+  private static String error(int status, HttpResponse<String> response) throws IOException {
+    JsonNode body = json(status, response);
+    assertThat(body.fieldNames()).toIterable().containsExactly("message");
+    return body.get("message").asText();
+  }
+
+  private static Forms message(String tag) {
+    return Forms.of("from", "Shop <shop@example.com>", "o:tag", tag);
+  }
+
+  private static MimeMessage parse(Received received) throws Exception {
+    return new MimeMessage(null, new ByteArrayInputStream(received.content()));
+  }
+
+  /** Returns the stored messages with a tag. A response follows the storage of its messages. */
+  private static JsonNode stored(HttpCaller client, String tag) throws IOException {
+    return json(200, client.get("/v1/messages?limit=100&tag=" + tag)).get("messages");
+  }
+
+  @Test
+  void a_form_becomes_a_message_with_files_and_hidden_blind_copies() throws Exception {
+    byte[] file = new byte[700_000];
+    new Random(1).nextBytes(file);
+    byte[] nested = "--a\r\n\r\nnested\r\n--a--\r\n".getBytes(UTF_8);
+    JsonNode answer =
+        json(
+            200,
+            message("files")
+                .with("to", "\"Doe, Zoë\" <zoe@example.net>, bob@example.net")
+                .with("cc[0]", "cc@example.net", "bcc", "hidden@example.net")
+                .with("subject", "Grüße", "html", "<img src=\"cid:logo.png\"> 100%")
+                .with("h:Reply-To", "Zoë <help@example.com>", "h:X-Order", "17")
+                .with("h:Cc", "shown@example.net", "v:order", "17", "o:tracking-opens", "yes")
+                .file("inline", "logo.png", "image/png", new byte[] {1, '\r'})
+                .file("attachment", "Maß, 1.bin", "application/octet-stream", file)
+                .file("attachment", "mail.eml", "message/rfc822", nested)
+                .post(shop, MESSAGES));
+
+    assertThat(answer.get("message").asText()).isEqualTo("Queued. Thank you.");
+    Received received = node.inbox().awaitTo("hidden@example.net");
+    MimeMessage mail = parse(received);
+    assertThat(Inbox.text(received).substring(Inbox.text(received).indexOf("\nX-Order: 17")))
+        .doesNotContain("hidden@");
+    assertThat(mail.getMessageID())
+        .isEqualTo(answer.get("id").asText())
+        .endsWith("@mg.example.com>");
+    assertThat(mail.getSubject()).isEqualTo("Grüße");
+    assertThat(mail.getHeader("Cc")).containsExactly("shown@example.net");
+    Multipart parts = (Multipart) mail.getContent();
+    Multipart related = (Multipart) parts.getBodyPart(0).getContent();
+    assertThat(related.getBodyPart(0).getContent()).isEqualTo("<img src=\"cid:logo.png\"> 100%");
+    Part logo = related.getBodyPart(1);
+    assertThat(logo.getHeader("Content-ID")).containsExactly("<logo.png>");
+    assertThat(logo.getInputStream()).hasBinaryContent(new byte[] {1, '\r'});
+    assertThat(parts.getBodyPart(1).getFileName()).isEqualTo("Maß, 1.bin");
+    assertThat(parts.getBodyPart(1).getInputStream()).hasBinaryContent(file);
+    assertThat(parts.getBodyPart(2).getInputStream()).hasBinaryContent(nested);
+    JsonNode stored = stored(shop, "files").get(0);
+    assertThat(stored.at("/metadata/order").asText()).isEqualTo("17");
+    assertThat(stored.findValuesAsText("recipient"))
+        .containsExactly(
+            "zoe@example.net", "bob@example.net", "cc@example.net", "hidden@example.net");
+  }
+
+  @Test
+  void a_form_can_be_url_encoded() throws Exception {
+    json(
+        200,
+        message("encoded")
+            .with("to", "a+b@example.net", "text", "1 + 1 = 2 & 100% Grüße")
+            .postEncoded(shop, MESSAGES));
+
+    assertThat(parse(node.inbox().awaitTo("a+b@example.net")).getContent().toString().strip())
+        .isEqualTo("1 + 1 = 2 & 100% Grüße");
+  }
+
+  @Test
+  void a_mime_message_goes_to_its_envelope_without_the_instructions_for_mailgun() throws Exception {
+    byte[] mime =
+        """
+        From: shop@example.com
+        To: header@example.net
+        Bcc: envelope@example.net
+        X-Mailgun-Tag: mime
+        X-Mailgun-Variables: {"order":
+         17}
+        X-Mailgun-Track-Clicks: yes
+
+        X-Mailgun-Tag: in the body
+        """
+            .getBytes(UTF_8);
+    JsonNode answer =
+        json(
+            200,
+            Forms.of("to", "envelope@example.net")
+                .file("message", "message.mime", "application/octet-stream", mime)
+                .post(shop, MIME));
+
+    Received received = node.inbox().awaitTo("envelope@example.net");
+    assertThat(parse(received).getMessageID()).isEqualTo(answer.get("id").asText());
+    assertThat(Inbox.text(received)).containsOnlyOnce("X-Mailgun").doesNotContain("Bcc");
+    JsonNode stored = stored(shop, "mime").get(0);
+    assertThat(stored.at("/metadata/order").asInt()).isEqualTo(17);
+    assertThat(stored.findValuesAsText("recipient")).containsExactly("envelope@example.net");
+  }
+
+  @Test
+  void each_recipient_of_a_batch_gets_an_own_message_with_own_values() throws Exception {
+    String filler = "50% ".repeat(3_000);
+    JsonNode answer =
+        json(
+            200,
+            message("batch")
+                .with("to", "Ann <ann@EXAMPLE.net>", "to", "ben@example.net, ben@example.net")
+                .with("subject", "For %recipient.name%", "v:user", "%recipient.v:u%")
+                .with("html", filler + "%recipient.name%%recipient.v:u% %recipient.other% %")
+                .with("h:List-Unsubscribe", "<%recipient.url%>, <%tag_unsubscribe_email%>")
+                .with(
+                    "recipient-variables",
+                    """
+                    {"ann@EXAMPLE.net": {"name": "<b>%recipient.url%", "v:u": 1.50, "url": "https://example.com/a,1"},
+                     "ben@example.net": {"name": "Bén\\r\\nBcc: x@example.net", "v:u": null, "url": "https://example.com/b"}}
+                    """)
+                .post(shop, MESSAGES));
+
+    Received ann = node.inbox().awaitTo("ann@example.net");
+    assertThat(Inbox.text(ann)).doesNotContain("ben@");
+    assertThat(parse(ann).getHeader("To")).containsExactly("Ann <ann@example.net>");
+    assertThat(parse(ann).getHeader("List-Unsubscribe"))
+        .containsExactly("<https://example.com/a,1>");
+    assertThat(parse(ann).getContent().toString().strip())
+        .isEqualTo(filler + "<b>%recipient.url%1.50 %recipient.other% %");
+    MimeMessage ben = parse(node.inbox().awaitTo("ben@example.net"));
+    assertThat(ben.getSubject()).isEqualTo("For Bén Bcc: x@example.net");
+    assertThat(ben.getMessageID()).isEqualTo(answer.get("id").asText());
+    assertThat(stored(shop, "batch").findValuesAsText("user")).contains("1.50", "");
+    assertThat(stored(shop, "batch")).hasSize(2);
+  }
+
+  private static Forms newsletter(String domain, String id, String link, int members) {
+    Forms form = Forms.of("from", "news@" + domain, "text", "%recipient.link%", "v:email-id", id);
+    StringBuilder variables = new StringBuilder("{");
+    for (int i = 0; i < members; i++) {
+      form.with("to", id + i + "@example.net");
+      variables.append(
+          "%s\"%s%d@example.net\": {\"link\": \"%s\"}".formatted(i == 0 ? "" : ",", id, i, link));
+    }
+    return form.with("recipient-variables", variables + "}", "o:tag", id);
+  }
+
+  @Test
+  void a_batch_that_ghost_repeats_after_an_error_sends_only_the_missing_mail() throws Exception {
+    node.setAccount(account("limited", "limited.example"));
+    HttpCaller limited = node.http().as("limited");
+
+    String error =
+        error(
+            429,
+            newsletter("limited.example", "post", "first", 8)
+                .with("o:tag", "bulk-email")
+                .post(limited, MESSAGES));
+    int first = stored(limited, "post").size();
+    assertThat(first).isBetween(1, 3);
+    assertThat(error).contains("for " + first + " of 8 recipients", "sends only the others");
+
+    node.apply(node.document().replace("3/day", "100/day"));
+    // Ghost creates some variables again for each attempt.
+    Forms repeated = newsletter("limited.example", "post", "second", 8).with("o:tag", "bulk-email");
+    Await.until(
+        TIMEOUT, "the new quota", () -> repeated.post(limited, MESSAGES).statusCode() == 200);
+    assertThat(json(200, repeated.post(limited, MESSAGES)))
+        .isEqualTo(json(200, repeated.post(limited, MESSAGES)));
+    assertThat(stored(limited, "post").findValuesAsText("recipient"))
+        .hasSize(8)
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void other_clients_can_use_one_id_for_different_mail() throws Exception {
+    for (String link : List.of("first", "first", "second")) {
+      json(200, newsletter("example.com", "reset", link, 1).post(shop, MESSAGES));
+    }
+    assertThat(stored(shop, "reset")).hasSize(2);
+
+    Forms withoutId = message("equal").with("to", "equal@example.net", "recipient-variables", "{}");
+    json(200, withoutId.post(shop, MESSAGES));
+    json(200, withoutId.post(shop, MESSAGES));
+    assertThat(stored(shop, "equal")).hasSize(2);
+  }
+
+  @Test
+  void faults_of_single_recipients_of_a_batch_become_events() throws Exception {
+    Forms form =
+        message("faults")
+            .with("to", "good@example.net, no address", "to", "Dot <two..dots@example..net>")
+            .with("to", "refused@example.net", "to", "long@example.net", "v:email-id", "faults")
+            .with("subject", "%recipient.subject%")
+            .with(
+                "recipient-variables",
+                "{\"long@example.net\": {\"subject\": \"%s\"}}".formatted("a".repeat(9_000)));
+    json(200, form.post(shop, MESSAGES));
+    json(200, form.post(shop, MESSAGES));
+
+    node.inbox().awaitTo("good@example.net");
+    StringBuilder timelines = new StringBuilder();
+    JsonNode stored = stored(shop, "faults");
+    for (JsonNode message : stored) {
+      timelines.append(node.timeline(message.get("id").asText()));
+    }
+    assertThat(stored.findValuesAsText("email-id")).hasSize(5);
+    assertThat(stored.findValuesAsText("recipient"))
+        .containsExactlyInAnyOrder(
+            "good@example.net",
+            "no address@invalid",
+            "two..dots@example..net",
+            "refused@example.net",
+            "long@example.net");
+    assertThat(stored.findValuesAsText("state")).filteredOn("cancelled"::equals).hasSize(4);
+    Await.until(
+        TIMEOUT,
+        "the events",
+        () ->
+            shop.get("/v3/mg.example.com/events?event=failed&tags=faults&severity=permanent")
+                    .body()
+                    .split("not accepted: ", -1)
+                    .length
+                == 5);
+    assertThat(timelines)
+        .contains("Unknown customer", "subject: is longer than", "not accepted: to: ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "template, welcome, 'template: stored templates are not supported'",
+    "t:variables, {}, 't:variables: stored templates'",
+    "o:require-tls, yes, 'o:require-tls: this value is not supported'",
+    "o:dkim, no, 'o:dkim: this value is not supported'",
+    "o:sending-ip, 192.0.2.1, 'o:sending-ip: is not supported'",
+    "o:deliverytime, tomorrow, 'o:deliverytime: must be a date'",
+    "o:testmode, perhaps, 'o:testmode: must be yes or no'",
+    "h:X-Mailgun-Recipient-Variables, {}, 'h:X-Mailgun-Recipient-Variables: is not supported'",
+    "h:X-Mailgun-Variables, [], 'h:X-Mailgun-Variables: must be a JSON object'",
+    "h:Content-Type, text/html, 'h:Content-Type: the header Content-Type is generated'",
+    "attachment, text, 'attachment: must be a file'",
+    "colour, red, 'colour: is not a supported field'",
+    "cc, nobody, 'cc: '"
+  })
+  void an_error_names_the_field_and_nothing_is_sent(String name, String value, String text)
+      throws Exception {
+    Forms form = message("error").with("to", "ada@example.net", name, value);
+    assertThat(error(400, form.post(shop, MESSAGES))).startsWith(text);
+    form.with("to", "invalid", "recipient-variables", "{}");
+    assertThat(error(400, form.post(shop, MESSAGES))).startsWith(text);
+    assertThat(stored(shop, "error")).isEmpty();
+  }
+
+  @Test
+  void incomplete_and_oversized_requests_are_refused() throws Exception {
+    assertThat(error(400, Forms.of("to", "ada@example.net").post(shop, MESSAGES)))
+        .isEqualTo("from: is missing");
+    assertThat(error(400, message("bad").post(shop, MESSAGES))).startsWith("to: ");
+    assertThat(
+            error(
+                400,
+                message("bad")
+                    .with("to", "a@example.net", "recipient-variables", "{")
+                    .post(shop, MESSAGES)))
+        .startsWith("recipient-variables: is not valid JSON");
+    assertThat(error(400, newsletter("example.com", "bad", "", 1_001).post(shop, MESSAGES)))
+        .contains("at most 1000 recipients");
+    assertThat(
+            error(
+                400,
+                message("bad")
+                    .with("to", "\"a@example.net, b@example.net", "recipient-variables", "{}")
+                    .post(shop, MESSAGES)))
+        .startsWith("to: ");
+    assertThat(
+            error(
+                400,
+                message("bad")
+                    .with("to", "a@example.net")
+                    .file("text", "a", "text/plain", new byte[] {-1})
+                    .post(shop, MESSAGES)))
+        .isEqualTo("text: is not valid UTF-8");
+    assertThat(
+            error(
+                413,
+                newsletter("example.com", "bad", "a".repeat(100_000), 1)
+                    .with("html", "%recipient.link%".repeat(50_000))
+                    .post(shop, MESSAGES)))
+        .startsWith("html: is larger than");
+    String cut =
+        "--b\r\nContent-Disposition: form-data; name=from\r\n\r\nshop@example.com\r\n"
+            + "--b\r\nContent-Disposition: form-data; name=to\r\n\r\nada@example.net\r\n"
+            + "--b\r\nContent-Disposition: form-data; name=text\r\n\r\nhalf of the te";
+    assertThat(
+            error(
+                400,
+                shop.send(
+                    "POST", MESSAGES, cut, "Content-Type", "multipart/form-data; boundary=b")))
+        .contains("last boundary is missing");
+    assertThat(error(415, shop.post(MESSAGES, "{}"))).contains("multipart/form-data");
+    assertThat(
+            error(
+                400, Forms.of("to", "a@example.net", "recipient-variables", "{}").post(shop, MIME)))
+        .startsWith("recipient-variables: is not supported");
+    assertThat(stored(shop, "bad")).isEmpty();
+  }
+
+  @Test
+  void an_unknown_call_is_no_empty_result() throws Exception {
+    assertThat(error(400, shop.get("/v3/example.com/whitelists/ada@example.net")))
+        .contains("does not support the call GET '/v3/example.com/whitelists/");
+    assertThat(error(400, shop.get("/v4/domains"))).contains("/v4/domains");
+    assertThat(error(401, message("login").post(node.http().as("api", "wrong"), MESSAGES)))
+        .contains("authentication failed");
+  }
+
+  @Test
+  void i12_the_domain_of_from_must_belong_to_the_account() throws Exception {
+    node.setAccount(account("other", "other.example"));
+    HttpCaller other = node.http().as("other");
+    byte[] mime = "From: shop@example.com\r\n\r\nHello\r\n".getBytes(UTF_8);
+    Forms forged = message("forged").with("to", "forged@example.net");
+    String path = "/v3/other.example/messages";
+
+    error(403, forged.post(other, path));
+    error(403, forged.with("to", "invalid", "recipient-variables", "{}").post(other, path));
+    error(
+        403,
+        message("forged").with("to", "invalid", "recipient-variables", "{}").post(other, path));
+    error(
+        403,
+        Forms.of(
+                "from", "a@other.example", "to", "forged@example.net", "h:From", "shop@example.com")
+            .post(other, path));
+    error(
+        403,
+        Forms.of("to", "forged@example.net")
+            .file("message", "m", "text/plain", mime)
+            .post(other, path + ".mime"));
+
+    assertThat(json(200, other.get("/v1/messages")).get("messages")).isEmpty();
+    assertThat(other.get("/v1/refused-submissions?address=forged@example.net").body())
+        .contains("403");
+  }
+
+  @Test
+  void mail_can_be_scheduled_or_only_checked() throws Exception {
+    ZonedDateTime due = ZonedDateTime.now(ZoneOffset.UTC).plusDays(1).withNano(0);
+    json(
+        200,
+        message("later")
+            .with("to", "later@example.net")
+            .with("o:deliverytime", DateTimeFormatter.RFC_1123_DATE_TIME.format(due))
+            .post(shop, MESSAGES));
+    assertThat(stored(shop, "later").toString())
+        .contains(due.toInstant().toString().replace("Z", ""));
+
+    Forms test = message("test").with("to", "test@example.net", "o:testmode", "True");
+    json(200, test.post(shop, MESSAGES));
+    json(200, test.with("to", "invalid", "recipient-variables", "{}").post(shop, MESSAGES));
+    assertThat(stored(shop, "test")).isEmpty();
+  }
+}
