@@ -8,7 +8,7 @@ const [SETUP, READY, QUERY, RESULT] = [0, 1, 2, 3];
 const DIRECTORY_WEIGHTS = [
   [/^(guides\/|start\/postfix-|start\/kubernetes|operate\/(alerts\/|troubleshooting))/, 0.75],
   [/^(start|operate)\//, 1],
-  [/^send\/(zonemta-api|resend-api|applications|own-account)/, 0.65],
+  [/^send\/(zonemta-api|resend-api|mailgun-api|ses-api|applications|own-account)/, 0.65],
   [/^send\//, 0.95],
   [/^reference\//, 0.55],
   [/^/, 0.3],

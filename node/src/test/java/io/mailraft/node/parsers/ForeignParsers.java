@@ -31,7 +31,9 @@ import io.mailraft.feedback.report.ReportParsers;
 import io.mailraft.feedback.unsubscribe.UnsubscribeParsers;
 import io.mailraft.feedback.webhook.WebhookResponse;
 import io.mailraft.ingress.http.HttpParsers;
+import io.mailraft.ingress.http.mailgun.MailgunParsers;
 import io.mailraft.ingress.http.resend.ResendParsers;
+import io.mailraft.ingress.http.ses.SesRequestParsers;
 import io.mailraft.ingress.http.submission.PartialEnvelope;
 import io.mailraft.ingress.http.submission.SubmissionParsers;
 import io.mailraft.ingress.http.v1.BatchParsers;
@@ -94,6 +96,8 @@ final class ForeignParsers {
   private static final String DATA = MAIL + "RCPT TO:<b@example.com>\r\nDATA\r\n";
   private static final String MULTIPART = "Content-Type: multipart/mixed; boundary=b\r\n\r\n";
   private static final String DRAFT = json("{'from':'a@example.com','to':'b@example.com',…}");
+  private static final String FORM = "from=a@example.com&cc=b@example.com&";
+  private static final String FORM_PART = "--b\r\nContent-Disposition: form-data; name=a";
   private static final String BACKUP = "mailraft backup " + Baseline.NUMBER + "\n";
   private static final String TEXT_BOUNCE =
       "From: mailer-daemon@example.com\r\nSubject: failure notice\r\n";
@@ -406,6 +410,51 @@ final class ForeignParsers {
                 draft("'tags':[{'name':'a','value':'b'}],'scheduled_at':'1970-01-02T08:00:00Z'"))
             .within(draft("'tags':…"), JSON_VALUES)
             .shapes(draft("'tags':[«{'name':'a'},»{'name':'a'}]")),
+        ofBytes("multipart-form", MailgunParsers::multipart)
+            .covers("FormReader")
+            .refusesWith(InputException.class)
+            .example(FORM_PART + "\r\n\r\na\r\n--b--")
+            .special(
+                "-\r\n;\"(", FORM_PART + "\r\n\r\n…\r\n--b--", FORM_PART + "…\r\n\r\n\r\n--b--")
+            .shapes(
+                "«" + FORM_PART + "\r\n\r\n\r\n»--b--",
+                "«" + FORM_PART + "\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n»",
+                FORM_PART + "\r\n\r\n«\r\n--bb»\r\n--b--"),
+        ofBytes("mailgun-message", MailgunParsers::message)
+            .covers("MessageForm MailgunOptions MessageDraftBuilder OptionsBuilder")
+            .refusesWith(InputException.class)
+            .example(FORM + "v:a=%41&o:tag=a")
+            .special("%&=+[,", FORM + "text=…", FORM + "…", FORM + "h:List-Unsubscribe=…")
+            .shapes(
+                FORM + "«v:№=a&»", FORM + "«v:a=a&»", FORM + "«h:To=a@b.c&»", FORM + "«o:tag=a&»"),
+        ofText("mailgun-recipients", MailgunParsers::recipients)
+            .covers("BatchRecipient")
+            .refusesWith(InputException.class)
+            .example("a@b.c, invalid")
+            .special(ADDRESS, "…", "a@b.c,…")
+            .shapes(ADDRESS_LISTS),
+        ofText("mailgun-variables", MailgunParsers::variables)
+            .covers("RecipientVariables")
+            .refusesWith(InputException.class)
+            .example(json("{'a@b.c':{'a':1}}"))
+            .within(json("{'a@b.c':{'a':…}}"), JSON_VALUES)
+            .shapes(json("{«'№':{},»'a':{}}"), json("{'a@b.c':{«'№':1,»'a':1}}")),
+        ofText("mailgun-placeholders", MailgunParsers::substitution)
+            .covers("SubstitutingInputStream")
+            .example("%recipient.a%")
+            .special("%.é", "…", "%recipient.…")
+            .shapes("«%recipient.a%»", "«%recipient.№»"),
+        ofBytes("ses-form", SesRequestParsers::form)
+            .refusesWith(InputException.class)
+            .example("a.member.1=b")
+            .special(".[]&=", "a…=b", "a.member.…=b")
+            .shapes("«a.member.№=b&»", "«a[№=b&»"),
+        ofBytes("ses-json", SesRequestParsers::json)
+            .covers("SesRequest")
+            .refusesWith(InputException.class)
+            .example(json("{'a':['b']}"))
+            .within(json("{'a':…}"), JSON_VALUES)
+            .shapes(json("{'a':[«'b',»'b']}")),
         ofBytes("json-batch", BatchParsers::batch)
             .covers("BatchReader")
             .refusesWith(InputException.class)

@@ -14,6 +14,7 @@ import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.TestMessage;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -73,6 +74,51 @@ class LargeHttpTest {
       }
       assertThat(node.isAlive()).isTrue();
     }
+  }
+
+  @Test
+  void i9_large_messages_of_mailgun_and_ses_fit_through_a_heap_of_128_mib() throws Exception {
+    Queue<SmtpSink.Received> received = new ConcurrentLinkedQueue<>();
+    String body = "a".repeat(70).concat("\r\n").repeat(40_000_000 / 72);
+    String raw = "From: sender@example.com\r\nTo: ses@example.net\r\n\r\n" + body;
+    String encoded = Base64.getEncoder().encodeToString(raw.getBytes(StandardCharsets.US_ASCII));
+    String part = "--b\r\nContent-Disposition: form-data; name=%s\r\n\r\n%s\r\n";
+    String batch =
+        part.formatted("from", "sender@example.com")
+            + part.formatted("to", "ann@example.net, ben@example.net")
+            + part.formatted("recipient-variables", "{}")
+            + part.formatted("text", body + "%recipient_email%\r\n")
+            + "--b--";
+    try (ClusterRun run =
+            ClusterRun.reuse("large-forms", 1, _ -> SinkAction.PROCEED, received::add);
+        HttpCalls calls = new HttpCalls(run.cluster.node("n1"))) {
+      post(calls, "/v3/example.com/messages", "multipart/form-data; boundary=b", batch);
+      post(
+          calls,
+          "/",
+          "application/x-www-form-urlencoded",
+          "Action=SendRawEmail&RawMessage.Data="
+              + URLEncoder.encode(encoded, StandardCharsets.UTF_8));
+      post(
+          calls,
+          "/v2/email/outbound-emails",
+          HttpCalls.JSON,
+          "{\"Content\": {\"Raw\": {\"Data\": \"" + encoded + "\"}}}");
+      Await.until(ClusterRun.TIMEOUT, "all have arrived", () -> received.size() == 4);
+    }
+    for (SmtpSink.Received arrived : received) {
+      String recipient = arrived.recipients().getFirst();
+      String end = recipient.startsWith("ses") ? "" : recipient + "\r\n";
+      assertThat(new String(arrived.content(), StandardCharsets.US_ASCII).endsWith(body + end))
+          .as("the delivered content equals the submitted one: %s", recipient)
+          .isTrue();
+    }
+  }
+
+  private static void post(HttpCalls calls, String path, String type, String body)
+      throws Exception {
+    Answer answer = calls.post(path, type, body.getBytes(StandardCharsets.US_ASCII));
+    assertThat(answer.status()).as("%s", answer).isEqualTo(200);
   }
 
   private static byte[] raw() {
