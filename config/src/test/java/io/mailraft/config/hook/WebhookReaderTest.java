@@ -32,6 +32,9 @@ final class WebhookReaderTest {
     assertRefused("secret: a", "x.yaml:4: webhooks.endpoints.shop.url: missing");
     assertRefused("url: 'https://shop.example.com'", "webhooks.endpoints.shop.secret: missing");
     assertThat(endpoint("url: 'http://a.example', format: zonemta").secrets()).isEmpty();
+    assertThat(endpoint("url: 'http://a.example', format: ses").secrets()).isEmpty();
+    assertRefused("url: 'http://a.example', format: mailgun", "shop.secret: missing");
+    assertRefused("url: 'http://a.example', format: mailgun, secret: [a, b]", "give one secret");
   }
 
   @Test

@@ -56,16 +56,17 @@ class MailgunEventsTest {
     receiver = new WebhookReceiver();
     node =
         TestNode.in(directory)
+            .shards(3)
             .script(point ->
                 switch (point.stage() == SessionStage.RCPT ? point.argument() : "") {
                   case "unknown@example.net" -> SinkAction.reply("550 5.1.1 No such user");
                   case "spam@example.net" -> SinkAction.reply("554 5.7.1 Message rejected as spam");
-                  case "busy@example.net" -> SinkAction.reply("452 4.2.2 Mailbox is full");
+                  case "busy@example.net", "late@example.net" ->
+                      SinkAction.reply("452 4.2.2 Mailbox is full");
                   default -> SinkAction.PROCEED;
                 })
             .start(
                 """
-                cluster: { shards: 3 }
                 unsubscribe: { url: "https://unsubscribe.example.com" }
                 selfService: { allowedNetworks: [127.0.0.1/32] }
                 """);
@@ -253,6 +254,16 @@ class MailgunEventsTest {
             all.stream().map(MailgunEventsTest::withoutTime).toList());
   }
 
+  @Test
+  void an_expired_delivery_is_a_permanent_failure() throws Exception {
+    node.setAccount(account("hurried"));
+    var _ = send("hurried", "late@example.net", ", 'deliverBy': '2s'");
+
+    assertThat(await("hurried", "severity=permanent", 1))
+        .extracting(item -> fields(item, "/event", "/reason"))
+        .containsExactly("failed old");
+  }
+
   private static JsonNode withoutTime(JsonNode item) {
     return item.deepCopy().withObject("").without("timestamp");
   }
@@ -395,10 +406,6 @@ class MailgunEventsTest {
     assertThat(suppressed("paper"))
         .containsExactlyInAnyOrder("complaint", "recipient_unknown", "lawyer");
 
-    node.setAccount(account("paper").setKeepComplaints(true));
-    assertThat(remove("paper", 403, "complaints/a+b@example.net").get("message").asText())
-        .contains("only the operator");
-    node.setAccount(account("paper"));
     var _ = remove("paper", 200, "complaints/a+b@example.net");
     assertThat(suppressed("paper")).containsExactlyInAnyOrder("recipient_unknown", "lawyer");
   }

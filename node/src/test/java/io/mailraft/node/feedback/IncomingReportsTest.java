@@ -245,6 +245,10 @@ class IncomingReportsTest {
         .contains("Subject: Undelivered Mail Returned to Sender");
     assertThat(get("/v1/suppressions?address=gone@late.example"))
         .contains("recipient_unknown", "message " + id);
+    String mailgun = "/v3/example.com/events?event=failed&recipient=gone@late.example";
+    Await.until(TIMEOUT, "the event of Mailgun", () -> get(mailgun).contains(id));
+    assertThat(get(mailgun))
+        .contains("\"severity\":\"permanent\",\"reason\":\"bounce\"", "\"code\":550");
   }
 
   @ParameterizedTest

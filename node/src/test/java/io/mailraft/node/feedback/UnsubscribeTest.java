@@ -383,12 +383,19 @@ class UnsubscribeTest {
         .isEqualTo(200);
     String before = node.http().as("kept").get("/v1/suppressions.csv").body();
     assertThat(before).contains(",kept,complaint,", ",kept,unsubscribed,", ",news\n");
+    String events = "/v3/example.com/events?event=unsubscribed";
+    Await.until(
+        TIMEOUT,
+        "the event of Mailgun",
+        () -> node.http().as("kept").get(events).body().contains("kim@example.net"));
 
     assertThat(
             List.of(
                 node.http().as("kept").delete("/v1/suppressions/kim@example.net"),
                 node.http().as("kept").delete("/v1/suppressions/KIM@example.net?list=NEWS"),
                 node.http().as("kept").delete("/suppressionlist?id=kim@example.net"),
+                node.http().as("kept").delete("/v3/example.com/complaints/kim@example.net"),
+                node.http().as("kept").delete("/v3/example.com/unsubscribes/kim@example.net"),
                 node.http().as("kept").post("/suppressionlist", "{'address': 'kim@example.net'}"),
                 node.http()
                     .as("kept")

@@ -93,6 +93,7 @@ public final class TestNode implements AutoCloseable {
     private final Path directory;
     private final List<String> smtpListeners = new ArrayList<>();
     private String nodeKeys = "";
+    private int shards = 1;
     private String httpKeys = "";
     private SinkScript script = SinkScript.OBEDIENT;
     private InstantSource clock = InstantSource.system();
@@ -119,6 +120,11 @@ public final class TestNode implements AutoCloseable {
       return this;
     }
 
+    public Builder shards(int number) {
+      shards = number;
+      return this;
+    }
+
     /** Sets the replies of the receiver. */
     public Builder script(SinkScript replies) {
       script = replies;
@@ -141,7 +147,7 @@ public final class TestNode implements AutoCloseable {
       String required =
           """
           node: { dataDir: "%s", %s }
-          cluster: { peers: { n1: "127.0.0.1:%d" } }
+          cluster: { peers: { n1: "127.0.0.1:%d" }, shards: %d }
           admin: { $LISTEN }
           http: { $LISTEN, %s }
           smtp: %s
@@ -150,6 +156,7 @@ public final class TestNode implements AutoCloseable {
                   directory.resolve("data"),
                   nodeKeys,
                   FreePorts.free(1).getFirst(),
+                  shards,
                   httpKeys,
                   smtpListeners.isEmpty() ? "{ $LISTEN }" : smtpListeners);
       return open(required + withZones(sections)).start();

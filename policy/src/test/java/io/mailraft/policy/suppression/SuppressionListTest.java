@@ -377,6 +377,22 @@ class SuppressionListTest {
     assertThat(list.remove(own, Author.CLIENT).count()).isOne();
   }
 
+  @Test
+  void the_removal_of_a_bounce_keeps_a_complaint_that_has_replaced_it() throws Exception {
+    Suppression bounce =
+        entry("ada@replaced.example").toBuilder()
+            .setAccount("replaced")
+            .setReason(SuppressionEntry.BOUNCE)
+            .build();
+    add(bounce);
+    automatic(list).addComplaint(bounce.getAddress(), from("replaced").build(), "1");
+
+    assertThat(list.removeWithReason(List.of(bounce), Author.CLIENT).count()).isZero();
+
+    Suppression complaint = list.find(bounce).orElseThrow().toProto();
+    assertThat(list.removeWithReason(List.of(complaint), Author.CLIENT).count()).isOne();
+  }
+
   private static Envelope.Builder from(String account) {
     return Envelope.newBuilder().setUser(account);
   }

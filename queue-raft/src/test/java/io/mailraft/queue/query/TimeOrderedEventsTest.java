@@ -131,8 +131,7 @@ class TimeOrderedEventsTest {
   }
 
   @Test
-  void i14_a_node_without_a_majority_answers_only_for_times_that_it_has_completely()
-      throws Exception {
+  void a_node_without_a_majority_answers_only_for_times_that_it_has_completely() throws Exception {
     try (QueueCluster cluster = new QueueCluster(directory, 3, 2)) {
       cluster.startAll().running().forEach(node -> cluster.sink(node).manner(Manner.DELIVER));
       Queue queue = cluster.queue("n1");
