@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.admin.Role;
@@ -15,6 +16,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.v1.OpenApi;
 import io.mailraft.node.rig.TestNode;
+import io.mailraft.testkit.SesSigner;
 import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
@@ -23,6 +25,7 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -211,6 +214,32 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
       assertThat(customers.get(MARK, "/v1/messages/" + id + "/events").findValuesAsText("type"))
           .containsExactly("accepted", "deferred");
     }
+    assertThat(customers.get(MARK, "/v1/suppressions").toString()).contains("rival-gone");
+  }
+
+  @Test
+  void i12_signed_calls_of_ses_show_no_trace_of_another_account_and_change_no_data()
+      throws Exception {
+    JsonNode key =
+        Customers.json(
+            customers.http("spy", "POST", "/v1/keys", "{'ses': true, 'roles': ['manage']}"));
+    SesSigner spy = new SesSigner(key.get("id").asText(), key.get("secret").asText());
+    List<String> successes = new ArrayList<>();
+    for (Call call : calls()) {
+      if (call.path().startsWith("/v2/email/")) {
+        String url = node.http().url() + call.path();
+        HttpResponse<String> response =
+            node.http().send(spy.sign(call.method(), url, "", Instant.now()).build());
+        assertThat(response.statusCode()).as("%s", call).isIn(200, 400, 404);
+        if (response.statusCode() == 200) {
+          successes.add(call.path());
+          assertThat(response.body()).doesNotContain(MARK);
+        }
+      }
+    }
+
+    assertThat(successes)
+        .containsExactlyInAnyOrder("/v2/email/account", "/v2/email/suppression/addresses");
     assertThat(customers.get(MARK, "/v1/suppressions").toString()).contains("rival-gone");
   }
 

@@ -34,6 +34,7 @@ import io.mailraft.ingress.http.HttpParsers;
 import io.mailraft.ingress.http.mailgun.MailgunParsers;
 import io.mailraft.ingress.http.resend.ResendParsers;
 import io.mailraft.ingress.http.ses.SesRequestParsers;
+import io.mailraft.ingress.http.ses.SignatureParsers;
 import io.mailraft.ingress.http.submission.PartialEnvelope;
 import io.mailraft.ingress.http.submission.SubmissionParsers;
 import io.mailraft.ingress.http.v1.BatchParsers;
@@ -90,6 +91,9 @@ import org.mozilla.javascript.EvaluatorException;
  * class in its package whose name ends with {@code Parsers}.
  */
 final class ForeignParsers {
+  private static final String SIGNED_HEADERS =
+      "AWS4-HMAC-SHA256 Credential=a/20260131/a/ses/aws4_request, SignedHeaders=host;x-amz-date";
+
   private static final String ADDRESS = "\"\\()<>[@.,;: é";
   private static final String JSON = "[{\"\\ 1";
   private static final String MAIL = "EHLO a\r\nMAIL FROM:<a@example.com>\r\n";
@@ -353,6 +357,14 @@ final class ForeignParsers {
             .covers("Credentials ApiKey")
             .example("Basic YTpi")
             .special(" =_2", "Basic …", "Bearer mr_…"),
+        ofText("ses-signature", SignatureParsers::authorization)
+            .covers("RequestSignature")
+            .refusesWith(IllegalArgumentException.class)
+            .example(SIGNED_HEADERS + ", Signature=0")
+            .special(" ,=/;", "AWS4-HMAC-SHA256 …", SIGNED_HEADERS + ";…, Signature=0")
+            .shapes(
+                SIGNED_HEADERS + "«;a№», Signature=0",
+                SIGNED_HEADERS + "«;authorization», Signature=0"),
         ofBytes("raw-message", SubmissionParsers::lineEnds)
             .covers("LineEndNormalizer")
             .refusesWith(InputException.class)

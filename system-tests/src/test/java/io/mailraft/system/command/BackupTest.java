@@ -12,6 +12,7 @@ import io.mailraft.ops.backup.BackupFile;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.HttpCalls;
+import io.mailraft.testkit.SesSigner;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryLedger;
@@ -20,6 +21,10 @@ import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
 import java.io.IOException;
+import java.io.StringReader;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -29,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -177,6 +183,51 @@ class BackupTest {
           .contains("was replaced since", "--old-key");
       run(node, 0, "restore", older, "--old-key");
       assertThat(run(node, 0, "domain", "list")).contains("example.com", "s1");
+    }
+  }
+
+  @Test
+  void an_ses_key_works_after_a_rotation_and_a_restore() throws Exception {
+    Path backup = directory.resolve("cluster.backup");
+    Path key = directory.resolve("secrets.key");
+    Properties printed = new Properties();
+    SesSigner signer;
+    try (LocalCluster lost = start()) {
+      NodeProcess node = lost.node("n1");
+      run(node, 0, "account", "add", "shop", "--generate");
+      printed.load(new StringReader(run(node, 0, "account", "key", "add", "shop", "--ses")));
+      signer =
+          new SesSigner(
+              printed.getProperty("AWS_ACCESS_KEY_ID"),
+              printed.getProperty("AWS_SECRET_ACCESS_KEY"));
+      assertThat(run(node, 0, "account", "show", "shop"))
+          .containsPattern(signer.keyId() + " +SES ");
+      run(node, 0, "node", "rotate-keys");
+      assertThat(status(signer, node)).isEqualTo(200);
+      run(node, 0, "backup", backup.toString());
+      Files.copy(node.dataDirectory().resolve("secrets.key"), key);
+    }
+    assertThat(Files.readString(backup, ISO_8859_1))
+        .contains(signer.keyId())
+        .doesNotContain(signer.secret());
+    // Without the earlier key, the secret is readable only if the rotation has encrypted it again.
+    Files.writeString(key, Files.readAllLines(key).getFirst());
+
+    try (LocalCluster cluster = start()) {
+      NodeProcess node = cluster.node("n1");
+      useKey(cluster, key);
+      run(node, 0, "restore", backup.toString());
+      Await.until(ClusterRun.TIMEOUT, "the key works", () -> status(signer, node) == 200);
+    }
+  }
+
+  private static int status(SesSigner signer, NodeProcess node) {
+    HttpRequest request =
+        signer.get(
+            "http://%s:%d/v2/email/account"
+                .formatted(node.http().getAddress().getHostAddress(), node.http().getPort()));
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      return client.sendAsync(request, BodyHandlers.discarding()).join().statusCode();
     }
   }
 

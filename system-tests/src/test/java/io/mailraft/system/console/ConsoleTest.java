@@ -628,6 +628,24 @@ class ConsoleTest {
         .contains("1000/hour");
   }
 
+  @Test
+  void a_new_ses_key_is_shown_with_its_access_key_id() {
+    console.show("accounts");
+    console.button("New account").click();
+    page.getByLabel("Name").fill("signing");
+    console.button("Save").click();
+    page.getByPlaceholder("Account, domain or key id").fill("signing");
+    assertThat(page.locator("tbody th")).hasText("signing");
+    page.locator("tbody th a").click();
+    console.button("New key").click();
+    field("Purpose").fill("shop");
+    page.getByLabel("SES key").check();
+    console.button("Create key").click();
+    assertThat(page.locator("dialog")).containsText("The access key id is mr_");
+    console.button("Done").click();
+    assertThat(page.locator("[aria-labelledby=keys] tbody th")).containsText("(SES)");
+  }
+
   private Locator field(String label) {
     return page.locator("dialog").getByLabel(Pattern.compile("^\\s*" + label));
   }

@@ -14,6 +14,7 @@ import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
+import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.ApiKey;
@@ -39,6 +40,15 @@ public final class SesAuthenticator implements AutoCloseable {
   private static final Duration SKEW_MAX = Duration.ofMinutes(5);
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
+
+  /** Limit of a body. It is enough for the 40 MB that SES allows a message, in base64. */
+  private static final long BODY_BYTES_MAX = 64L << 20;
+
+  private static final long SMALL_BODY_BYTES = 1L << 20;
+  private static final int LARGE_BODIES_MAX = 64;
+
+  /** Limits the disk space that clients can use before their signature is checked (I13). */
+  private final KeyedPermits largeBodies = new KeyedPermits(LARGE_BODIES_MAX);
 
   private final SubmissionEndpoints shared;
   private final Authenticator authenticator;
@@ -108,7 +118,7 @@ public final class SesAuthenticator implements AutoCloseable {
           "the access key id is not that of an SES key; ordinary API keys cannot sign requests."
               + " Create a key with \"mailraft account key add ACCOUNT --ses\"");
     }
-    HashCode body = exchange.spoolBody(shared.spools(), shared.context().maxMessageBytes());
+    HashCode body = spool(exchange);
     boolean valid =
         signature.matches(secret.get(), headers, context.rawPath(), context.queryParams(), body);
     AuthResult result =
@@ -122,6 +132,27 @@ public final class SesAuthenticator implements AutoCloseable {
     }
     account.attachTo(context, () -> authenticator.isCurrent(account));
     exchange.forward(next);
+  }
+
+  /** Spools the body, and returns its SHA-256. */
+  private HashCode spool(HttpCall exchange) throws IOException {
+    long bytesMax = Math.min(BODY_BYTES_MAX, shared.context().maxMessageBytes());
+    long unknownBytes = exchange.contentType().isPresent() ? bytesMax : 0;
+    if (exchange.contentLength().orElse(unknownBytes) <= SMALL_BODY_BYTES) {
+      return exchange.spoolBody(shared.spools(), Math.min(SMALL_BODY_BYTES, bytesMax));
+    }
+    String client = exchange.clientName();
+    KeyedPermits.Permit permit =
+        largeBodies
+            .acquire(client)
+            .orElseThrow(() ->
+                ApiException.tooMany(
+                    "large requests", largeBodies.hasFairShare(client), RETRY_AFTER));
+    try {
+      return exchange.spoolBody(shared.spools(), bytesMax);
+    } finally {
+      permit.release();
+    }
   }
 
   private static RequestSignature parse(RequestHeaders headers) throws ApiException {
