@@ -153,6 +153,37 @@ class SesKeysTest {
     assertThat(listed(key, "")).containsExactly("ada@example.net");
   }
 
+  private static String email(String sender, String mark) {
+    return """
+    {"FromEmailAddress": "%s", "Destination": {"ToAddresses": ["ada@example.net"]}, "Content": {"Simple":
+      {"Subject": {"Data": "Offer"}, "Body": {"Text": {"Data": "%s\\n%s"}}}}}
+    """
+        .formatted(sender, "a line of text\\n".repeat(80_000), mark);
+  }
+
+  @Test
+  void i12_a_large_message_is_sent_only_with_its_signature_and_a_domain_of_the_key()
+      throws Exception {
+    node.setAccount(account("mailer", "mailer.example", "other.example"));
+    SesSigner key = addKey(node, key("mailer", Role.SEND).addDomains("mailer.example"));
+    String path = "/v2/email/outbound-emails";
+    String body = email("app@mailer.example", "genuine");
+
+    assertThat(
+            result(
+                signed(key, "POST", path, body)
+                    .POST(BodyPublishers.ofString(email("app@mailer.example", "changed")))))
+        .isEqualTo(WRONG);
+    assertThat(result(signed(key, "POST", path, email("app@other.example", "foreign"))))
+        .startsWith("4");
+    assertThat(result(signed(key, "POST", path, body))).isEqualTo("200");
+
+    Await.until(TIMEOUT, "the mail arrives", () -> !node.inbox().textsWith("genuine").isEmpty());
+    assertThat(customers.get("mailer", "/v1/messages").get("messages")).hasSize(1);
+    assertThat(customers.get("mailer", "/v1/refused-submissions").toString())
+        .contains("app@other.example");
+  }
+
   @Test
   void a_signature_covers_the_host_of_http_2() throws Exception {
     SesSigner key = customer(account("versions"), Role.MANAGE);
@@ -224,6 +255,8 @@ class SesKeysTest {
     HttpRequest.Builder changed =
         signed(key, "POST", "/", form).POST(BodyPublishers.ofString(form + "&Version=1"));
 
+    assertThat(node.http().send(signed(key, "POST", "/", form).build()).body())
+        .contains("<GetSendQuotaResult>", "<Max24HourSend>-1</Max24HourSend>");
     assertThat(node.http().send(changed.build()).body())
         .contains("<Code>SignatureDoesNotMatch</Code>");
     assertThat(

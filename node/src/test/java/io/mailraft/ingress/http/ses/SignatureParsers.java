@@ -4,6 +4,7 @@ import com.google.common.hash.HashCode;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.common.RequestHeaders;
+import java.util.List;
 
 /** Calls the parser of signatures for the list in {@code ForeignParsers}. */
 public final class SignatureParsers {
@@ -13,7 +14,9 @@ public final class SignatureParsers {
     RequestHeaders headers =
         RequestHeaders.of(
             HttpMethod.POST, "/", "authorization", header, "x-amz-date", "20260131T080000Z");
-    return RequestSignature.parse(headers)
-        .matches("secret", headers, "/", QueryParams.of(), HashCode.fromInt(0));
+    RequestSignature signature = RequestSignature.parse(headers);
+    return List.of(
+        signature,
+        signature.matches("secret", headers, "/", QueryParams.of(), HashCode.fromInt(0)));
   }
 }
