@@ -149,11 +149,13 @@ final class MessageForm {
       throw field.value().invalid("must be a file with a name, in multipart/form-data");
     }
     boolean inline = field.name().equals("inline");
+    // FormData of JavaScript gives this type to all files of mailgun.js, so the name decides.
+    boolean hasNoType = file.contentType().equals("application/octet-stream");
     return new MessageDraftBuilder.Attachment(
         file.path(),
         PartContent.ofBytes(file::open),
         file.filename(),
-        file.contentType(),
+        hasNoType ? "" : file.contentType(),
         inline ? file.filename() : "",
         "",
         inline);
