@@ -10,6 +10,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * or of npm, which {@code .ci/run} installs.
  */
 public enum Prerequisite {
+  ANYMAIL(
+      "python3-django-anymail and python3-boto3", "/usr/bin/python3 -c 'import anymail, boto3'"),
+  AWS_SDK(
+      "@aws-sdk/client-ses and @aws-sdk/client-sesv2 in NODE_PATH",
+      "has_npm @aws-sdk/client-ses @aws-sdk/client-sesv2"),
   CHROMIUM(
       "chromium and Node.js",
       "has node && { has \"${MAILRAFT_CHROMIUM:-chromium}\" || has google-chrome; }"),
@@ -28,6 +33,7 @@ public enum Prerequisite {
   LOOP_DEVICES(
       "loop devices, root, mount and e2fsprogs",
       "is_root && test -e /dev/loop-control && has losetup mkfs.ext4 fsfreeze"),
+  MAILGUN_JS("mailgun.js in NODE_PATH", "has_npm mailgun.js"),
   MAIL_SRS("libmail-srs-perl", "perl -e 'use Mail::SRS'"),
   MSMTP("msmtp", "has msmtp"),
   NETWORK_NAMESPACES("root, iproute2 and nftables", "is_root && has ip nft nsenter"),
@@ -58,7 +64,10 @@ public enum Prerequisite {
   SHELL("bash", "has bash"),
   SOCKS_PROXIES("dante-server and microsocks", "has danted microsocks"),
   STRACE("strace and the right to trace processes", "strace -o /dev/null true"),
-  SWAKS("swaks and libnet-ssleay-perl", "has swaks && perl -e 'use Net::SSLeay'");
+  SWAKS("swaks and libnet-ssleay-perl", "has swaks && perl -e 'use Net::SSLeay'"),
+  SYMFONY_MAILER(
+      "php-cli, php-xml, php-symfony-http-client, php-symfony-amazon-mailer and php-symfony-mailgun-mailer",
+      "has php && cd /usr/share/php/Symfony/Component && ls HttpClient Mailer/Bridge/Amazon Mailer/Bridge/Mailgun");
 
   private static final String SHELL_FUNCTIONS =
       """
