@@ -26,6 +26,7 @@ public record SesSigner(String keyId, String secret) {
 
   /** Returns a signed request without a body. */
   public HttpRequest get(String url) {
+    // Wall clock, because a signature has the time of day.
     return sign("GET", url, "", Instant.now()).build();
   }
 
