@@ -794,10 +794,14 @@ class ConsoleTest {
     assertThat(CommandResult.expect(0, node, "secret", "list")).contains("app-webhook");
 
     console.button("Change webhook app").click();
+    field("Format").selectOption("mailgun");
     field("bounced").check();
-    applyChange("- " + endpoint + " }", "+ " + endpoint + ", events: [bounced] }");
+    applyChange("- " + endpoint + " }", "+ " + endpoint + ", format: mailgun, events: [bounced] }");
     console.button("Remove webhook app").click();
-    applyChange("- endpoints:", "- " + endpoint + ", events: [bounced] }", "+ endpoints: {}");
+    applyChange(
+        "- endpoints:",
+        "- " + endpoint + ", format: mailgun, events: [bounced] }",
+        "+ endpoints: {}");
   }
 
   @Test
