@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Network namespace with only loopback, for foreign clients that would call a real service if they
@@ -32,7 +33,7 @@ public final class LoopbackNamespace implements AutoCloseable {
     insidePorts.forEach(port -> command.add("inside:" + port));
     Process relay = new ProcessBuilder(command).redirectErrorStream(true).start();
     String line = relay.inputReader().readLine();
-    if (!"ready".equals(line)) {
+    if (!Objects.equals(line, "ready")) {
       throw new IOException(
           "cannot create a network namespace: %s%n%s"
               .formatted(line, relay.inputReader().readAllAsString()));

@@ -63,7 +63,7 @@ final class MailgunAndSesClientsTest {
   private static final String WEBHOOK_LOGIN = "django:password-for-webhooks";
   private static final AtomicInteger MAILS = new AtomicInteger();
 
-  @TempDir static Path directory;
+  private static Path directory;
   private static PeerCertificate certificate;
   private static TestNode node;
   private static LoopbackNamespace namespace;
@@ -71,7 +71,7 @@ final class MailgunAndSesClientsTest {
   private static AddKeyResponse apiKey;
   private static AddKeyResponse sesKey;
 
-  private enum Client {
+  enum Client {
     JAVASCRIPT("node", "clients.cjs"),
     /** Debian has an old boto3, which Anymail uses. {@code .ci/run} also installs the newest. */
     BOTO3(System.getenv().getOrDefault("MAILRAFT_BOTO3_PYTHON", DEBIAN_PYTHON), "aws.py"),
@@ -88,7 +88,8 @@ final class MailgunAndSesClientsTest {
   }
 
   @BeforeAll
-  static void start() throws Exception {
+  static void start(@TempDir Path temporary) throws Exception {
+    directory = temporary;
     certificate = PeerCertificate.make(directory.resolve("tls"), List.of("127.0.0.1"));
     webhookPort = FreePorts.free(1).getFirst();
     node =

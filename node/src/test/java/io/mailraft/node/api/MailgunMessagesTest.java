@@ -368,10 +368,11 @@ class MailgunMessagesTest {
                     .with("html", "%recipient.link%".repeat(50_000))
                     .post(shop, MESSAGES)))
         .startsWith("html: is larger than");
+    String part = "--b\r\nContent-Disposition: form-data; name=%s\r\n\r\n%s\r\n";
     String cut =
-        "--b\r\nContent-Disposition: form-data; name=from\r\n\r\nshop@example.com\r\n"
-            + "--b\r\nContent-Disposition: form-data; name=to\r\n\r\nada@example.net\r\n"
-            + "--b\r\nContent-Disposition: form-data; name=text\r\n\r\nhalf of the te";
+        part.formatted("from", "shop@example.com")
+            + part.formatted("to", "ada@example.net")
+            + part.formatted("text", "half of the te");
     assertThat(
             error(
                 400,

@@ -1,5 +1,6 @@
 package io.mailraft.node.rig;
 
+import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
@@ -12,7 +13,7 @@ import java.util.UUID;
 
 /** Form for the APIs of Mailgun and Amazon SES. */
 public final class Forms {
-  private record Part(String name, String headers, byte[] value) {}
+  private record Part(String name, String headers, ByteString value) {}
 
   private final List<Part> parts = new ArrayList<>();
 
@@ -24,22 +25,24 @@ public final class Forms {
   /** Adds names and values in turn. */
   public Forms with(String... fields) {
     for (int i = 0; i < fields.length; i += 2) {
-      parts.add(new Part(fields[i], "", fields[i + 1].getBytes(StandardCharsets.UTF_8)));
+      parts.add(new Part(fields[i], "", ByteString.copyFromUtf8(fields[i + 1])));
     }
     return this;
   }
 
   public Forms file(String name, String filename, String type, byte[] content) {
     parts.add(
-        new Part(name, "; filename=\"%s\"\r\nContent-Type: %s".formatted(filename, type), content));
+        new Part(
+            name,
+            "; filename=\"%s\"\r\nContent-Type: %s".formatted(filename, type),
+            ByteString.copyFrom(content)));
     return this;
   }
 
   public String urlEncoded() {
     StringJoiner body = new StringJoiner("&");
     for (Part part : parts) {
-      body.add(
-          encode(part.name()) + "=" + encode(new String(part.value(), StandardCharsets.UTF_8)));
+      body.add(encode(part.name()) + "=" + encode(part.value().toStringUtf8()));
     }
     return body.toString();
   }
@@ -67,7 +70,7 @@ public final class Forms {
           "--%s\r\nContent-Disposition: form-data; name=\"%s\"%s\r\n\r\n"
               .formatted(boundary, part.name(), part.headers())
               .getBytes(StandardCharsets.UTF_8));
-      body.writeBytes(part.value());
+      body.writeBytes(part.value().toByteArray());
       body.writeBytes(new byte[] {'\r', '\n'});
     }
     body.writeBytes(("--" + boundary + "--\r\n").getBytes(StandardCharsets.UTF_8));

@@ -2,7 +2,6 @@ package io.mailraft.queue.query;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import com.google.common.collect.Comparators;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.TimelineReader;
@@ -189,8 +188,8 @@ public final class TimeOrderedEvents {
         }
         offer(stream);
       }
-      if (isComplete()) {
-        reached = Comparators.max(reached, range.to(), range.order());
+      if (isComplete() && range.order().compare(reached, range.to()) < 0) {
+        reached = range.to();
       }
       Map<EventRef, MessageEvent> events = new HashMap<>();
       batch.stream()

@@ -28,9 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
 /**
@@ -73,9 +74,8 @@ final class Batch {
   /** Faults that can be those of single recipients, by their position. */
   private final NavigableMap<Integer, IOException> refused = new ConcurrentSkipListMap<>();
 
-  /** The first fault that stops the batch. */
-  private final AtomicReference<Optional<Exception>> failure =
-      new AtomicReference<>(Optional.empty());
+  /** Faults that have stopped the batch, the first one first. */
+  private final Queue<Exception> failures = new ConcurrentLinkedQueue<>();
 
   /**
    * Reads the recipients and their variables.
@@ -180,15 +180,15 @@ final class Batch {
         index -> variables.length(recipients.get(index).key()),
         index -> {
           try (HeapReservation heap = context.heap().share(request.exchange().clientName())) {
-            if (failure.get().isEmpty()) {
+            if (failures.isEmpty()) {
               step.run(index, heap);
             }
           } catch (IOException | QueueException | RuntimeException e) {
-            failure.updateAndGet(first -> first.or(() -> Optional.of(e)));
+            failures.add(e);
           }
         });
-    if (failure.get().isPresent()) {
-      throw incomplete(failure.get().orElseThrow());
+    if (!failures.isEmpty()) {
+      throw incomplete(failures.element());
     }
   }
 

@@ -10,6 +10,7 @@ import io.mailraft.ingress.http.form.FormReader;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
+import io.mailraft.ingress.http.submission.HeaderEnvelope;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RawMessage;
 import io.mailraft.ingress.http.submission.RefusalLog;
@@ -152,7 +153,8 @@ final class MessageEndpoints {
       return isOption;
     });
     String id = message.messageId(request.messageId(UUID.randomUUID()));
-    MailEnvelope mail = message.envelope(Optional.empty(), to);
+    MailEnvelope mail =
+        message.envelope(Optional.empty(), to, new HeaderEnvelope.Names("Sender", MessageForm.TO));
     if (!options.isTest()) {
       message.submit(mail, request.client(), options.build(Optional.empty()), request.log());
     }

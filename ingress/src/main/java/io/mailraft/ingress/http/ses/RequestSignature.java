@@ -52,7 +52,8 @@ record RequestSignature(
    */
   static RequestSignature parse(RequestHeaders headers) {
     Map<String, String> parts = parts(headers);
-    List<String> credential = Splitter.on('/').limit(6).splitToList(parts.get("Credential"));
+    List<String> credential =
+        Splitter.on('/').limit(6).splitToList(parts.getOrDefault("Credential", ""));
     Instant time;
     try {
       time = TIME.parse(headers.get(DATE_HEADER, ""), Instant::from);
@@ -66,7 +67,7 @@ record RequestSignature(
       throw new IllegalArgumentException(
           "Credential must be KEY/" + date + "/REGION/ses/aws4_request");
     }
-    List<String> signed = Splitter.on(';').splitToList(parts.get("SignedHeaders"));
+    List<String> signed = Splitter.on(';').splitToList(parts.getOrDefault("SignedHeaders", ""));
     // A repeated name would multiply the size of the signed text (I13).
     if (!signed.containsAll(List.of("host", DATE_HEADER))
         || Set.copyOf(signed).size() < signed.size()
@@ -75,7 +76,11 @@ record RequestSignature(
           "SignedHeaders must have distinct names in lower case, including host and x-amz-date");
     }
     return new RequestSignature(
-        credential.getFirst(), credential.subList(1, 5), signed, time, parts.get("Signature"));
+        credential.getFirst(),
+        credential.subList(1, 5),
+        signed,
+        time,
+        parts.getOrDefault("Signature", ""));
   }
 
   private static Map<String, String> parts(RequestHeaders headers) {

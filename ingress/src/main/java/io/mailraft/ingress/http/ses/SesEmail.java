@@ -10,6 +10,7 @@ import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
+import io.mailraft.ingress.http.submission.HeaderEnvelope;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.OptionsBuilder;
 import io.mailraft.ingress.http.submission.RawMessage;
@@ -89,7 +90,12 @@ final class SesEmail {
       RawMessage message =
           new RawMessage(raw.get().path(), base64(raw.get()).open(), context, heap);
       message.takeInstructions(this::readHeader);
-      return message.submit(message.envelope(sender, recipients), client, options.build(key), log);
+      HeaderEnvelope.Names fields =
+          new HeaderEnvelope.Names(
+              returnPath.isPresent() ? names.returnPath() : names.from(),
+              names.rawDestinations().isEmpty() ? "Destination" : names.rawDestinations());
+      return message.submit(
+          message.envelope(sender, recipients, fields), client, options.build(key), log);
     }
 
     MessageDraftBuilder draft = new MessageDraftBuilder(context.maxRecipients(), heap);

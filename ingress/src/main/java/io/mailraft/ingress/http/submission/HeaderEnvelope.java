@@ -16,7 +16,11 @@ import java.util.stream.Stream;
  * Envelope of a raw message, from the query parameters or else from the message's header fields.
  */
 public final class HeaderEnvelope {
+  /** Names of the fields with the sender and the recipients, for error messages. */
+  public record Names(String from, String to) {}
+
   private final AddressLimit limit;
+  private final Names names;
   private final Optional<String> sender;
   private final List<Mailbox> recipients = new ArrayList<>();
 
@@ -30,28 +34,35 @@ public final class HeaderEnvelope {
    */
   public HeaderEnvelope(Optional<String> from, List<String> to, AddressLimit limit)
       throws InputException {
+    this(from, to, limit, new Names("the parameter from", "the parameter to"));
+  }
+
+  /** Creates an envelope from fields with other names. */
+  HeaderEnvelope(Optional<String> from, List<String> to, AddressLimit limit, Names names)
+      throws InputException {
     this.limit = limit;
+    this.names = names;
     this.sender = from.isPresent() ? Optional.of(reversePath(from.get())) : Optional.empty();
     for (String list : to) {
-      AddressList.parse("the parameter to", list, limit)
+      AddressList.parse(names.to(), list, limit)
           .forEach(namedAddress -> recipients.addAll(namedAddress.mailboxes()));
     }
     if (!to.isEmpty() && recipients.isEmpty()) {
-      throw new InputException(Fault.NO_RECIPIENTS, "the parameter to contains no address");
+      throw new InputException(Fault.NO_RECIPIENTS, names.to() + " contains no address");
     }
   }
 
-  private static String reversePath(String text) throws InputException {
+  private String reversePath(String text) throws InputException {
     if (text.isBlank() || text.strip().equals("<>")) {
       return "";
     }
     List<Mailbox> found =
-        AddressList.parse("the parameter from", text).stream()
+        AddressList.parse(names.from(), text).stream()
             .flatMap(namedAddress -> namedAddress.mailboxes().stream())
             .toList();
     if (found.size() != 1) {
       throw new InputException(
-          Fault.INVALID_PARAMETER, "the parameter from must be one address; found " + found.size());
+          Fault.INVALID_PARAMETER, names.from() + " must be one address; found " + found.size());
     }
     return found.getFirst().address();
   }
@@ -75,8 +86,7 @@ public final class HeaderEnvelope {
     }
     if (to.isEmpty()) {
       throw new InputException(
-          Fault.NO_RECIPIENTS,
-          "the message has no recipient; add To, Cc or Bcc, or the query parameter to");
+          Fault.NO_RECIPIENTS, "the message has no recipient; add To, Cc or Bcc, or " + names.to());
     }
     String from = sender.isPresent() ? sender.get() : sender(headers);
     boolean utf8 =
@@ -96,6 +106,6 @@ public final class HeaderEnvelope {
       }
     }
     throw new InputException(
-        Fault.INVALID_CONTENT, "the message has no sender; add From, or the query parameter from");
+        Fault.INVALID_CONTENT, "the message has no sender; add From, or " + names.from());
   }
 }

@@ -94,9 +94,11 @@ public final class RawMessage {
    * @param recipients address lists
    * @throws InputException if an address is invalid, or there is no sender or no recipient
    */
-  public MailEnvelope envelope(Optional<String> sender, List<String> recipients)
+  public MailEnvelope envelope(
+      Optional<String> sender, List<String> recipients, HeaderEnvelope.Names names)
       throws InputException {
-    return new HeaderEnvelope(sender, recipients, AddressLimit.of(context.maxRecipients(), heap))
+    return new HeaderEnvelope(
+            sender, recipients, AddressLimit.of(context.maxRecipients(), heap), names)
         .with(headers());
   }
 
