@@ -71,6 +71,7 @@ public final class QueueCluster implements AutoCloseable {
   private Duration uploadTimeout = Duration.ofMinutes(10);
   private Duration expireAfter = Duration.ofDays(2);
   private long snapshotLogBytes = 64 << 20;
+  private String firstDocument = "zones: {}";
 
   public QueueCluster(Path directory, int nodes, int shards) throws IOException {
     this.directory = directory;
@@ -94,6 +95,12 @@ public final class QueueCluster implements AutoCloseable {
    */
   public QueueCluster replicas(int number) {
     replicas = number;
+    return this;
+  }
+
+  /** Sets the cluster document that the settings of the nodes contain. */
+  public QueueCluster firstDocument(String yaml) {
+    firstDocument = yaml;
     return this;
   }
 
@@ -235,7 +242,7 @@ public final class QueueCluster implements AutoCloseable {
             new TimelineConfig(Duration.ofDays(7), 64 << 20)),
         ReceiverSettings.BUILT_IN.with(ReceiverKey.EXPIRE_AFTER, expireAfter),
         NodeAddresses.getDefaultInstance(),
-        "zones: {}");
+        firstDocument);
   }
 
   /** Returns the time of all nodes whose clock has no error. */

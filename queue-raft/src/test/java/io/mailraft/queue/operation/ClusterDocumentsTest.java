@@ -3,6 +3,7 @@ package io.mailraft.queue.operation;
 import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.QueueCluster;
@@ -10,6 +11,7 @@ import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.DocumentHistory;
 import io.mailraft.queue.operation.ClusterDocuments.Change;
+import io.mailraft.queue.raft.Formats;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,6 +38,21 @@ class ClusterDocumentsTest {
   private static void awaitSeed(QueueCluster cluster) {
     for (String node : cluster.running()) {
       await("the seed", () -> cluster.queue(node).documents().present().version() == 1);
+    }
+  }
+
+  @Test
+  void the_first_document_of_a_new_cluster_can_need_a_format_level() throws Exception {
+    String yaml =
+        "webhooks: { endpoints: { a: { url: 'https://example.com', secret: a, format: mailgun } } }";
+    assertThat(ClusterDocumentYaml.newerThan(0, yaml, "test")).isNotEmpty();
+    try (QueueCluster cluster = new QueueCluster(directory, 3, 2).firstDocument(yaml)) {
+      cluster.startAll();
+      awaitSeed(cluster);
+      for (String node : cluster.running()) {
+        assertThat(cluster.queue(node).documents().present().yaml()).isEqualTo(yaml);
+        assertThat(cluster.queue(node).formatLevel()).isEqualTo(Formats.LEVEL);
+      }
     }
   }
 
