@@ -307,6 +307,42 @@ class MailgunMessagesTest {
         .contains("Unknown customer", "subject: is longer than", "not accepted: to: ");
   }
 
+  @Test
+  void the_event_of_a_refused_recipient_has_the_values_that_are_valid_for_it() throws Exception {
+    json(
+        200,
+        Forms.of("from", "shop@example.com", "to", "timely@example.net, untimely")
+            .with("h:X-Mailgun-Tag", "values", "h:Message-Id", "<values@example.com>")
+            .with("o:deliverytime", "%recipient.at%", "v:user", "%recipient.user%")
+            .with(
+                "recipient-variables",
+                """
+                {"timely@example.net": {"at": "Sat, 31 Jan 2026 12:00:00 +0000", "user": 1}, "untimely": {"user": 2}}
+                """)
+            .post(shop, MESSAGES));
+
+    JsonNode stored = stored(shop, "values");
+    assertThat(stored.findValues("metadata"))
+        .map(JsonNode::toString)
+        .containsExactlyInAnyOrder("{\"user\":\"1\"}", "{\"user\":\"2\"}");
+    assertThat(stored.findValuesAsText("messageId"))
+        .hasSize(2)
+        .containsOnly("<values@example.com>");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"invalid, 400", "refused@example.net, 403"})
+  void a_batch_that_sends_nothing_fails_unless_it_ends_a_newsletter(String to, int status)
+      throws Exception {
+    String tag = "nothing" + status;
+    Forms form = message(tag).with("to", to, "v:email-id", tag, "recipient-variables", "{}");
+    error(status, form.post(shop, MESSAGES));
+    assertThat(stored(shop, tag)).isEmpty();
+
+    json(200, form.with("o:tag", "bulk-email").post(shop, MESSAGES));
+    assertThat(stored(shop, tag).findValuesAsText("state")).containsOnly("cancelled");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "template, welcome, 'template: stored templates are not supported'",
@@ -379,6 +415,14 @@ class MailgunMessagesTest {
                 shop.send(
                     "POST", MESSAGES, cut, "Content-Type", "multipart/form-data; boundary=b")))
         .contains("last boundary is missing");
+    assertThat(error(400, message("bad").with("text", "a", "text", "b").post(shop, MESSAGES)))
+        .isEqualTo("text: must occur only once");
+    assertThat(error(400, message("bad").post(shop, MESSAGES + "?bcc=a@example.net")))
+        .contains("'bcc' must be in the form");
+    assertThat(error(400, message("bad").with("v:a", "a".repeat(4_089)).post(shop, MESSAGES)))
+        .startsWith("v:a: the metadata");
+    assertThat(error(400, message("bad").with("v:a", "a".repeat(4_088)).post(shop, MESSAGES)))
+        .startsWith("to: ");
     assertThat(error(415, shop.post(MESSAGES, "{}"))).contains("multipart/form-data");
     assertThat(
             error(
@@ -408,7 +452,9 @@ class MailgunMessagesTest {
     error(403, forged.with("to", "invalid", "recipient-variables", "{}").post(other, path));
     error(
         403,
-        message("forged").with("to", "invalid", "recipient-variables", "{}").post(other, path));
+        message("bulk-email")
+            .with("to", "invalid", "v:email-id", "1", "recipient-variables", "{}")
+            .post(other, path));
     error(
         403,
         Forms.of(

@@ -198,14 +198,14 @@ class SesMessagesTest {
         .contains("To: a@example.net");
   }
 
-  @Test
-  void attempts_with_one_invocation_id_send_one_message() throws Exception {
-    String header = "amz-sdk-invocation-id";
+  @ParameterizedTest
+  @CsvSource({"amz-sdk-invocation-id", "aws-sdk-invocation-id"})
+  void attempts_with_one_invocation_id_send_one_message(String header) throws Exception {
     String raw =
         "'Content': {'Raw': {'Data': '%s'}}".formatted(base64("From: shop@example.com\n\nHi"));
     for (String content : List.of(SIMPLE, raw)) {
       String email = email("shop@example.com", content);
-      String call = "call" + content.length();
+      String call = header + content.length();
       JsonNode first = json(shop.send("POST", V2, email, header, call));
       assertThat(json(shop.send("POST", V2, email, header, call))).isEqualTo(first);
       assertThat(json(shop.send("POST", V2, email, header, call + "b"))).isNotEqualTo(first);
@@ -243,6 +243,8 @@ class SesMessagesTest {
 
   @Test
   void an_unknown_call_is_named_in_the_format_of_its_version() throws Exception {
+    assertThat(xml(400, shop.get("/?Action=SendEmail"), "//Message")).contains("with POST");
+    assertThat(shop.get("/").statusCode()).isEqualTo(200);
     assertThat(error(shop.get("/v2/email/identities/example.com")))
         .startsWith(
             "400 BadRequestException Mailraft does not support the call GET '/v2/email/identities");

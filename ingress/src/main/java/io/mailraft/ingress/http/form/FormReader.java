@@ -31,10 +31,6 @@ import org.apache.james.mime4j.stream.RecursionMode;
  * multipart/form-data} (RFC 7578).
  */
 public final class FormReader {
-  /** The media types, for error messages. */
-  public static final String TYPES =
-      "Content-Type: application/x-www-form-urlencoded or multipart/form-data";
-
   /** Enough for the default limit of recipients, each in its own field. */
   private static final int FIELDS_MAX = 25_000;
 
@@ -73,11 +69,6 @@ public final class FormReader {
     this.spool = spool;
     this.heap = heap;
     this.start = spool.size();
-  }
-
-  /** Returns whether a media type is that of a form. */
-  public static boolean isForm(MediaType type) {
-    return type.is(MediaType.FORM_DATA) || type.is(MediaType.MULTIPART_FORM_DATA);
   }
 
   /** Reads the body of a request whose media type is that of a form. */

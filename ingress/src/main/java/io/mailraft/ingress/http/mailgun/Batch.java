@@ -53,6 +53,9 @@ final class Batch {
   /** The key alone identifies a message of a batch. */
   private static final byte[] NO_FINGERPRINT = new byte[RequestKey.BYTES];
 
+  /** Each field is read again for each recipient (I13). */
+  private static final int FIELDS_MAX = 500;
+
   private static final int WORD_CHARS_MAX = 4 << 10;
 
   private final HttpSubmissionContext context;
@@ -88,11 +91,12 @@ final class Batch {
     this.request = request;
     this.recipients =
         BatchRecipient.parse(request.form().addresses(MessageForm.TO, request.heap()));
-    List<MessageForm.Field> given = request.form().all(MessageForm.VARIABLES);
-    if (given.size() > 1) {
-      throw InputException.field(MessageForm.VARIABLES, "must occur only once");
+    if (request.form().fields().size() - request.form().all(MessageForm.TO).size() > FIELDS_MAX) {
+      throw new InputException(
+          InputException.Fault.TOO_LARGE,
+          "a batch has at most " + FIELDS_MAX + " fields in addition to its recipients");
     }
-    MessageForm.Field field = given.getFirst();
+    MessageForm.Field field = request.form().all(MessageForm.VARIABLES).getFirst();
     this.variables =
         new RecipientVariables(
             field.value(), field.source().length(), BatchRecipient::key, values, request.heap());
@@ -158,11 +162,27 @@ final class Batch {
       logs.add(request.log().addPart(recipient.mailbox().address()));
     }
     forEach(this::submitMessage);
-    if (accepted.isEmpty() && !refused.isEmpty()) {
-      // A fault that all recipients have is one of the request.
-      throw refused.firstEntry().getValue();
+    if (accepted.isEmpty() && !isRestOfMailing()) {
+      throw refused.isEmpty()
+          ? recipients.getFirst().fault().orElseThrow()
+          : refused.firstEntry().getValue();
     }
     forEach(this::recordRefusal);
+    return messageId();
+  }
+
+  /**
+   * Returns whether a batch without any accepted message still succeeds. The last batch of a
+   * newsletter can consist of one bad address, and Ghost would show the whole newsletter as failed.
+   */
+  private boolean isRestOfMailing() {
+    return isOfGhost
+        && mailing.isPresent()
+        && refused.size() <= 1
+        && refused.values().stream().noneMatch(InputException.class::isInstance);
+  }
+
+  private String messageId() {
     return accepted.isEmpty() ? defaultId : accepted.firstEntry().getValue();
   }
 
@@ -267,11 +287,10 @@ final class Batch {
     }
     ApiError error = ErrorMapper.of(fault.get(), "a batch of the Mailgun API");
     MailgunOptions options = new MailgunOptions(context.clock());
-    request.form().readOptions(options, heap);
-    // The variables of the recipient are left out, because they can be the cause of the fault.
     MessageDraftBuilder builder = new MessageDraftBuilder(context.maxRecipients(), heap);
     builder.address(AddressField.BCC, recipient.mailbox());
-    MessageDraft draft = request.form().summary(builder, defaultId);
+    MessageDraft draft =
+        request.form().summary(builder, options, substitution(recipient), messageId(), heap);
     if (!options.isTest()) {
       try (StreamedSubmission submission =
           new StreamedSubmission(

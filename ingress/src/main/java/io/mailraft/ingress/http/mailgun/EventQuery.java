@@ -120,7 +120,11 @@ record EventQuery(long firstSecond, long lastSecond, boolean ascending, int limi
     Terms events = terms(parameters, "event");
     for (String name : events.values()) {
       if (!MailgunEvents.isOwnName(name) && !ABSENT_EVENTS.contains(name)) {
-        throw invalid("event", "has the unknown value " + InputException.quoted(name));
+        throw invalid(
+            "event",
+            "has the unknown value "
+                + InputException.quoted(name)
+                + "; use accepted, delivered, failed, complained or unsubscribed");
       }
     }
     Terms severities = terms(parameters, "severity");

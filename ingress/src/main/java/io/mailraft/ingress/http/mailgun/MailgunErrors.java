@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.mailgun;
 
+import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.ErrorFormat;
@@ -25,7 +26,11 @@ public final class MailgunErrors implements ErrorFormat {
 
   @Override
   public Object document(ApiError error, String instance) {
-    return Map.of("message", error.message());
+    return Map.of(
+        "message",
+        error.status().equals(HttpStatus.UNAUTHORIZED)
+            ? "authentication failed or missing; log in with the user api and an API key of Mailraft (mr_...). SES keys do not work here"
+            : error.message());
   }
 
   @Override

@@ -73,13 +73,7 @@ final class MessageEndpoints {
 
   private void serve(HttpCall exchange, RefusalLog log, Submission submission)
       throws IOException, QueueException {
-    RequestPreconditions.check(exchange, context, FormReader::isForm, FormReader.TYPES);
-    if (!exchange.queryNames().isEmpty()) {
-      throw new InputException(
-          InputException.Fault.INVALID_PARAMETER,
-          "the parameter %s must be in the form, not in the URL"
-              .formatted(InputException.quoted(exchange.queryNames().iterator().next())));
-    }
+    RequestPreconditions.form(exchange, context);
     String id;
     try (HeapReservation heap = context.heap().share(exchange.clientName());
         SpoolFile spool = spools.begin()) {

@@ -10,8 +10,10 @@ import io.mailraft.ingress.compose.MessageDraftBuilder.TextType;
 import io.mailraft.ingress.compose.content.FieldValue;
 import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.http.form.FormField;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.runtime.task.Turn;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +27,12 @@ final class MessageForm {
   static final String VARIABLES = "recipient-variables";
 
   private static final Set<String> FILES = Set.of("attachment", "inline", "message");
+  private static final List<String> SINGLE =
+      List.of("subject", "text", "html", "amp-html", VARIABLES);
+
+  /** Work for a small field, as the length of a text that causes the same work. */
+  private static final int FIELD_COST_BYTES = 1 << 10;
+
   private static final CharMatcher DIGIT = CharMatcher.inRange('0', '9');
 
   private final List<Field> fields = new ArrayList<>();
@@ -37,12 +45,17 @@ final class MessageForm {
   record Field(String name, FieldValue value, FormField source) {}
 
   /**
-   * @throws io.mailraft.mail.InputException if a text is not valid UTF-8
+   * @throws InputException if a text is not valid UTF-8, or is repeated
    */
   MessageForm(List<FormField> form) throws IOException {
     for (FormField field : form) {
       String name = withoutIndex(field.name());
       fields.add(new Field(name, FILES.contains(name) ? field.binary() : field.text(), field));
+    }
+    for (String name : SINGLE) {
+      if (all(name).size() > 1) {
+        throw InputException.field(name, "must occur only once");
+      }
     }
   }
 
@@ -83,7 +96,7 @@ final class MessageForm {
    *
    * @param substitution inserts the variables of a recipient into a text
    * @param defaultId Message-ID unless the form has one
-   * @throws io.mailraft.mail.InputException if a field is invalid or not supported
+   * @throws InputException if a field is invalid or not supported
    */
   MessageDraft draft(
       MessageDraftBuilder draft,
@@ -92,48 +105,81 @@ final class MessageForm {
       String defaultId,
       HeapReservation heap)
       throws IOException {
+    Turn turn = new Turn();
     for (Field field : fields) {
-      String name = field.name();
-      FieldValue text = substitution.apply(field.value());
-      switch (name) {
-        case TO, VARIABLES -> {}
-        case "from" -> draft.addresses(AddressField.FROM, field.value());
-        case "cc" -> draft.addresses(AddressField.CC, field.value());
-        case "bcc" -> draft.addresses(AddressField.BCC, field.value());
-        case "subject" -> draft.subject(text);
-        case "text" -> draft.text(TextType.PLAIN, text);
-        case "html" -> draft.text(TextType.HTML, text);
-        case "amp-html" -> draft.text(TextType.AMP, text);
-        case "attachment", "inline" -> draft.attachment(attachment(field));
-        default -> {
-          if (name.startsWith("h:")) {
-            header(draft, options, name.substring(2), text, heap);
-          } else if (MailgunOptions.isOption(name)) {
-            options.field(text.path(), name, text.string(HeaderField.VALUE_CHARS_MAX, heap));
-          } else if (name.equals("template") || name.startsWith("t:")) {
-            throw text.invalid("stored templates are not supported; send html or text");
-          } else {
-            throw text.invalid("is not a supported field of a message");
-          }
-        }
-      }
+      turn.spend(FIELD_COST_BYTES);
+      read(field, draft, options, substitution, heap);
     }
     return draft.build("from", TO, defaultId);
   }
 
-  /** Returns a message with only sender and subject, for a recipient who gets no mail. */
-  MessageDraft summary(MessageDraftBuilder draft, String id) throws IOException {
+  /**
+   * Like {@link #draft}, for a recipient who gets no mail. Reads only what the event shows, and
+   * leaves out each field that is invalid with the variables of this recipient.
+   */
+  MessageDraft summary(
+      MessageDraftBuilder draft,
+      MailgunOptions options,
+      UnaryOperator<FieldValue> substitution,
+      String id,
+      HeapReservation heap)
+      throws IOException {
+    Turn turn = new Turn();
     for (Field field : fields) {
-      switch (field.name()) {
-        case "from" -> draft.addresses(AddressField.FROM, field.value());
-        case "subject" -> draft.subject(field.value());
-        default -> {}
+      String name = field.name();
+      turn.spend(FIELD_COST_BYTES);
+      if (name.equals("from")) {
+        read(field, draft, options, substitution, heap);
+      } else if (name.equals("subject")
+          || MailgunOptions.isOption(name)
+          || (name.startsWith("h:") && MailgunOptions.isHeader(name.substring(2)))) {
+        try {
+          read(field, draft, options, substitution, heap);
+        } catch (InputException e) {
+          if (e.fault() == InputException.Fault.BUSY) {
+            throw e;
+          }
+        }
       }
     }
     return draft.build("from", TO, id);
   }
 
-  /** Reads only the options, without the variables of a recipient. */
+  private static void read(
+      Field field,
+      MessageDraftBuilder draft,
+      MailgunOptions options,
+      UnaryOperator<FieldValue> substitution,
+      HeapReservation heap)
+      throws IOException {
+    String name = field.name();
+    FieldValue text = substitution.apply(field.value());
+    switch (name) {
+      case TO, VARIABLES -> {}
+      case "from" -> draft.addresses(AddressField.FROM, field.value());
+      case "cc" -> draft.addresses(AddressField.CC, field.value());
+      case "bcc" -> draft.addresses(AddressField.BCC, field.value());
+      case "subject" -> draft.subject(text);
+      case "text" -> draft.text(TextType.PLAIN, text);
+      case "html" -> draft.text(TextType.HTML, text);
+      case "amp-html" -> draft.text(TextType.AMP, text);
+      case "attachment", "inline" -> draft.attachment(attachment(field));
+      default -> {
+        if (name.startsWith("h:")) {
+          header(draft, options, name.substring(2), text, heap);
+        } else if (MailgunOptions.isOption(name)) {
+          options.field(text.path(), name, text.string(HeaderField.VALUE_CHARS_MAX, heap));
+        } else if (name.equals("template") || name.startsWith("t:")) {
+          throw text.invalid("stored templates are not supported; send html or text");
+        } else {
+          throw text.invalid(
+              "is not a supported field of a message; a header field is written as h:NAME");
+        }
+      }
+    }
+  }
+
+  /** Reads only the options, for a MIME message. */
   void readOptions(MailgunOptions options, HeapReservation heap) throws IOException {
     for (Field field : fields) {
       if (MailgunOptions.isOption(field.name())) {

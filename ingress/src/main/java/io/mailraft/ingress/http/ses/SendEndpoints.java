@@ -41,11 +41,7 @@ final class SendEndpoints {
 
   /** Serves {@code POST /}. The field {@code Action} names the call. */
   void v1(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
-    RequestPreconditions.check(
-        exchange,
-        context,
-        type -> type.is(MediaType.FORM_DATA),
-        "Content-Type: application/x-www-form-urlencoded");
+    RequestPreconditions.form(exchange, context);
     String action;
     Map<String, String> result;
     try (HeapReservation heap = context.heap().share(exchange.clientName());

@@ -1,6 +1,10 @@
 package io.mailraft.ingress.http.ses;
 
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.ingress.http.server.ApiException;
+import io.mailraft.ingress.http.server.ErrorFormat;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.http.v1.SelfService;
@@ -25,10 +29,26 @@ public final class SesApi {
   /** Registers the calls with a server. */
   public void register(ServerBuilder server) {
     SendEndpoints send = new SendEndpoints(shared.context(), shared.spools(), quota);
+    // Without this route, a client would take the page of the console for a success.
+    HttpService getRefusal =
+        shared
+            .calls()
+            .service(
+                _ -> {
+                  throw new ApiException(
+                      HttpStatus.BAD_REQUEST,
+                      ErrorFormat.UNSUPPORTED_CALL,
+                      "Mailraft does not support calls of SES with GET; send the fields as a form with POST");
+                },
+                SesErrors.V1);
     server
         .route()
         .post("/")
         .build(shared.submitService(send::v1, SesErrors.V1))
+        .route()
+        .get("/")
+        .matchesParams("Action")
+        .build(getRefusal)
         .route()
         .post("/v2/email/outbound-emails")
         .build(shared.submitService(send::v2, SesErrors.V2));

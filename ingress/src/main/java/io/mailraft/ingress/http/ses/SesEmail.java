@@ -33,8 +33,9 @@ final class SesEmail {
   /** The name under which SES shows the configuration set among the tags of its events. */
   private static final String CONFIGURATION_SET = "ses:configuration-set:";
 
-  /** The AWS SDKs send one value in all attempts of a call. */
-  private static final String INVOCATION_ID = "amz-sdk-invocation-id";
+  /** The AWS SDKs send one value in all attempts of a call. The second name is that of PHP's. */
+  private static final List<String> INVOCATION_ID =
+      List.of("amz-sdk-invocation-id", "aws-sdk-invocation-id");
 
   private final SesRequest request;
   private final SesRequest.Names names;
@@ -76,9 +77,10 @@ final class SesEmail {
     ApiClient client = RequestPreconditions.sender(exchange, context, log);
     // The line end makes the key distinct from those of the header Idempotency-Key.
     Optional<RequestKey> key =
-        exchange
-            .header(INVOCATION_ID)
+        INVOCATION_ID.stream()
+            .flatMap(name -> exchange.header(name).stream())
             .filter(id -> !id.isBlank())
+            .findFirst()
             .map(id -> RequestKey.of(client.user(), "ses\n" + id, fingerprint));
     readTags();
 

@@ -119,7 +119,7 @@ final class SesSuppressions {
     String address = address(fields.value(ADDRESS, text -> text).orElse(""));
     String reason =
         switch (fields.value(REASON, text -> text).orElse("")) {
-          case BOUNCE -> "bounce";
+          case BOUNCE -> SuppressionEntry.BOUNCE;
           case COMPLAINT -> SuppressionEntry.COMPLAINT;
           default -> throw InputException.field(REASON, REASONS);
         };

@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.submission;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.mailraft.ingress.submission.IncomingMessage;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
@@ -26,7 +27,10 @@ public final class OptionsBuilder {
   private final InstantSource clock;
   private final Set<String> tags = new LinkedHashSet<>();
   private final ObjectNode metadata = Json.object();
-  private String metadataText = "";
+
+  /** Length of the metadata as JSON. A value that was replaced still counts (I13). */
+  private int metadataBytes = "{".length();
+
   private long sendAtMillis;
 
   public OptionsBuilder(InstantSource clock) {
@@ -57,8 +61,7 @@ public final class OptionsBuilder {
 
   /** Sets a value of the metadata. */
   public void metadata(String path, String name, String value) throws InputException {
-    metadata.put(name, value);
-    checkMetadata(path);
+    set(path, name, TextNode.valueOf(value));
   }
 
   /** Adds all values of a JSON object to the metadata. */
@@ -72,9 +75,8 @@ public final class OptionsBuilder {
                         + SubmissionOptions.METADATA_BYTES_MAX
                         + " bytes"));
     for (Map.Entry<String, JsonNode> value : values.properties()) {
-      metadata.set(value.getKey(), value.getValue());
+      set(path, value.getKey(), value.getValue());
     }
-    checkMetadata(path);
   }
 
   /** Parses metadata. Returns empty if the text is no JSON object, or is too long. */
@@ -90,16 +92,17 @@ public final class OptionsBuilder {
     }
   }
 
-  private void checkMetadata(String path) throws InputException {
-    byte[] text = Json.bytes(Json.of(metadata));
-    if (text.length > SubmissionOptions.METADATA_BYTES_MAX) {
+  private void set(String path, String name, JsonNode value) throws InputException {
+    int bytes = metadataBytes + Json.bytes(Json.of(Map.of(name, value))).length - "{".length();
+    if (bytes > SubmissionOptions.METADATA_BYTES_MAX) {
       throw InputException.field(
           path,
           "the metadata of the message is larger than "
               + SubmissionOptions.METADATA_BYTES_MAX
               + " bytes");
     }
-    metadataText = metadata.isEmpty() ? "" : new String(text, StandardCharsets.UTF_8).strip();
+    metadataBytes = bytes;
+    metadata.set(name, value);
   }
 
   /** Sets the time of the first attempt. A time in the past means at once. */
@@ -119,6 +122,11 @@ public final class OptionsBuilder {
    */
   public SubmissionOptions build(Optional<RequestKey> key) {
     return new SubmissionOptions(
-        List.copyOf(tags), metadataText, sendAtMillis, 0, Optional.empty(), key);
+        List.copyOf(tags),
+        metadata.isEmpty() ? "" : Json.text(Json.of(metadata)),
+        sendAtMillis,
+        0,
+        Optional.empty(),
+        key);
   }
 }

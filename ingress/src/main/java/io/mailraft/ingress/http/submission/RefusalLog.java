@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Recorder of the refusal of a request that submits mail, or of one message of a batch. It collects
@@ -85,7 +86,19 @@ public final class RefusalLog {
 
   /** Called with address lists that have not been checked, before the envelope is known. */
   public void onAddresses(List<String> senders, List<String> recipients) {
-    partial = Optional.of(PartialEnvelope.of(senders.stream(), recipients.stream()));
+    partial = Optional.of(PartialEnvelope.of(first(senders), first(recipients)));
+  }
+
+  /** Returns the lists that fit into a limit, because they are parsed without a reservation. */
+  private static Stream<String> first(List<String> lists) {
+    int count = 0;
+    for (int chars = 0; count < lists.size(); count++) {
+      chars += lists.get(count).length();
+      if (chars > PartialEnvelope.START_BYTES) {
+        break;
+      }
+    }
+    return lists.stream().limit(count);
   }
 
   /** Called after the message is accepted. A later failure of the request is no refusal. */

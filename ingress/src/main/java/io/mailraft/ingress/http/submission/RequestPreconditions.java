@@ -64,6 +64,26 @@ public final class RequestPreconditions {
   }
 
   /**
+   * Checks a request whose body is a form.
+   *
+   * @throws ApiException if the media type is wrong or the body is compressed
+   * @throws InputException if the body is too large, or the URL has fields, which nobody would read
+   */
+  public static void form(HttpCall exchange, HttpSubmissionContext context) throws IOException {
+    check(
+        exchange,
+        context,
+        type -> type.is(MediaType.FORM_DATA) || type.is(MediaType.MULTIPART_FORM_DATA),
+        "Content-Type: application/x-www-form-urlencoded or multipart/form-data");
+    if (!exchange.queryNames().isEmpty()) {
+      throw new InputException(
+          Fault.INVALID_PARAMETER,
+          "the parameter %s must be in the form, not in the URL"
+              .formatted(InputException.quoted(exchange.queryNames().iterator().next())));
+    }
+  }
+
+  /**
    * Checks the headers of a request whose body is JSON.
    *
    * @throws ApiException if the media type is wrong or the body is compressed
