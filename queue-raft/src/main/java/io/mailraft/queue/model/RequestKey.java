@@ -14,8 +14,10 @@ import java.nio.charset.StandardCharsets;
  *
  * @param hash SHA-256 of the account and the client's key; also determines the shard
  * @param fingerprint SHA-256 of the request
+ * @param extraDays days for which the key is known in addition to the usual day; without effect
+ *     below format level 1
  */
-public record RequestKey(ByteString hash, ByteString fingerprint) {
+public record RequestKey(ByteString hash, ByteString fingerprint, int extraDays) {
   /** Length of each hash, in bytes. */
   public static final int BYTES = 32;
 
@@ -46,7 +48,14 @@ public record RequestKey(ByteString hash, ByteString fingerprint) {
     digest.putBytes(owner);
     digest.putBytes(key.getBytes(StandardCharsets.UTF_8));
     return new RequestKey(
-        UnsafeByteOperations.unsafeWrap(digest.hash().asBytes()), ByteString.copyFrom(fingerprint));
+        UnsafeByteOperations.unsafeWrap(digest.hash().asBytes()),
+        ByteString.copyFrom(fingerprint),
+        0);
+  }
+
+  /** Returns this key for a client that can repeat its request after more than a day. */
+  public RequestKey withExtraDays(int days) {
+    return new RequestKey(hash, fingerprint, days);
   }
 
   /** Returns the number of the shard that stores this key. */
@@ -55,6 +64,10 @@ public record RequestKey(ByteString hash, ByteString fingerprint) {
   }
 
   public IdempotencyKey record() {
-    return IdempotencyKey.newBuilder().setHash(hash).setFingerprint(fingerprint).build();
+    return IdempotencyKey.newBuilder()
+        .setHash(hash)
+        .setFingerprint(fingerprint)
+        .setExtraDays(extraDays)
+        .build();
   }
 }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Idempotency keys of a shard. Maps each key to the message that was stored under it, and to the
@@ -46,8 +47,10 @@ final class IdempotencyKeys {
     ByteBuffer row = ByteBuffer.allocate(Long.BYTES + fingerprint.size()).putLong(id.stem());
     fingerprint.copyTo(row);
     batch.put(ShardKeys.IDEMPOTENCY_KEY, key.getHash().toByteArray(), row.array());
+    long startMillis =
+        stampMillis + TimeUnit.DAYS.toMillis(Integer.toUnsignedLong(key.getExtraDays()));
     batch.put(
-        ShardKeys.IDEMPOTENCY_EXPIRY, ShardKeys.keyAge(stampMillis, key.getHash()), ShardKeys.NONE);
+        ShardKeys.IDEMPOTENCY_EXPIRY, ShardKeys.keyAge(startMillis, key.getHash()), ShardKeys.NONE);
   }
 
   /** Makes the shard reject new keys from nodes that use fewer shards than this. */
@@ -68,8 +71,8 @@ final class IdempotencyKeys {
   }
 
   /**
-   * Removes keys whose message was stored before a time, oldest first. Returns the number of
-   * removed keys.
+   * Removes keys whose message was stored before a time, plus their extra days, oldest first.
+   * Returns the number of removed keys.
    *
    * @param fromMillis start of the scan; the leader knows that there are no older keys
    */

@@ -23,6 +23,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
+import io.mailraft.queue.model.RequestKey;
 import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
@@ -531,6 +532,30 @@ class HistoryRetentionTest {
     }
     assertThat(from).isPositive();
     assertThat(rows(ShardKeys.IDEMPOTENCY_KEY) + rows(ShardKeys.IDEMPOTENCY_EXPIRY)).isZero();
+  }
+
+  @Test
+  void an_idempotency_key_with_extra_days_outlives_later_keys() {
+    for (int number = 1; number <= 2; number++) {
+      RequestKey key = RequestKey.of("", "key" + number, new byte[RequestKey.BYTES]);
+      apply(
+          Record.newBuilder()
+              .setStoreMessage(
+                  StoreMessage.newBuilder()
+                      .setId(new MessageId(number, 0).toByteString())
+                      .setIdempotency(key.withExtraDays(number == 1 ? 2 : 0).record())
+                      .addRecipients(
+                          Recipient.newBuilder().setSeq(1).setZone("z").setDomain("d"))));
+    }
+    HistoryRetention retention = retention(Long.MAX_VALUE);
+    for (int remaining : new int[] {1, 1, 0}) {
+      nowMillis += HistoryRetention.KEYS_REMEMBERED.toMillis() + 1;
+      retention
+          .nextKeys(nowMillis, nowMillis)
+          .ifPresent(keys -> apply(Record.newBuilder().setForgetKeys(keys)));
+      retention.keysDone();
+      assertThat(rows(ShardKeys.IDEMPOTENCY_KEY)).isEqualTo(remaining);
+    }
   }
 
   @Test

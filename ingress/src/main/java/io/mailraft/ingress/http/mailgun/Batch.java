@@ -50,6 +50,9 @@ final class Batch {
   /** The tag of Ghost's newsletters. */
   private static final String GHOST_TAG = "bulk-email";
 
+  /** An editor retries a failed newsletter by hand, for example after a weekend. */
+  private static final int GHOST_EXTRA_DAYS = 6;
+
   /** The key alone identifies a message of a batch. */
   private static final byte[] NO_FINGERPRINT = new byte[RequestKey.BYTES];
 
@@ -149,7 +152,9 @@ final class Batch {
             mailing.get().toString(),
             Hashing.sha256().hashBytes(values).toString(),
             recipient.key());
-    return Optional.of(RequestKey.of(request.client().user(), key, NO_FINGERPRINT));
+    return Optional.of(
+        RequestKey.of(request.client().user(), key, NO_FINGERPRINT)
+            .withExtraDays(isOfGhost ? GHOST_EXTRA_DAYS : 0));
   }
 
   /**
