@@ -72,6 +72,17 @@ add_waiting_mail() {
   on "$1" mailraft message hold --tag held --yes --reason test >/dev/null
 }
 
+# Submits one batch of Ghost, with an invalid address, to each of the machines "$@". The valid address must get one message.
+send_newsletter() {
+  local each
+  for each in "$@"; do
+    in_network curl -sS --fail-with-body --noproxy '*' --max-time 120 -u "api:$api_key" "http://192.0.2.1$each:8080/v3/example.com/messages" \
+      -d from=a@example.com -d to=b@example.net -d to=invalid -d text=attempt-newsletter-1%0A -d recipient-variables='{}' -d o:tag=bulk-email -d v:email-id=1 >/dev/null ||
+      fail "machine $each did not accept a batch of the Mailgun API"
+  done
+  echo "accepted attempt-newsletter-1" >>"$work/sent-waiting"
+}
+
 has_waiting_mail() {
   local state
   for state in scheduled deferred held; do
@@ -251,6 +262,9 @@ upgrade_three_nodes() {
   add_waiting_mail 3
   expect_cluster "$new_version" "$new_version" "$old_version"
   refuse_new_features
+  # The idempotency key of this batch has a field of format level 1, which the old node must not get.
+  send_newsletter 1 2
+  on 1 mailraft verify-state || fail "the replicas of the two versions differ"
   [[ "${#new_features[@]}" = 0 || "$(on 1 mailraft status)" = *"are upgraded: n3 (version $old_version)"* ]] || fail "the status does not name the old node"
 
   expect_upgrade 1 'use --downgrade' "$old" "${hosts[@]}"
