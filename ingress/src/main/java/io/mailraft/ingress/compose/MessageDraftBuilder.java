@@ -74,7 +74,7 @@ public final class MessageDraftBuilder {
 
   /** Adds a list of addresses, which can be empty. */
   public void addresses(AddressField field, FieldValue list) throws IOException {
-    addresses(field).addAll(AddressList.parse(list.path(), addressList(list, heap), limit));
+    addresses(field).addAll(AddressList.parseStrict(list.path(), addressList(list, heap), limit));
   }
 
   /** Adds an address. */
@@ -96,7 +96,7 @@ public final class MessageDraftBuilder {
   public void envelopeSender(FieldValue address) throws IOException {
     List<Mailbox> senders =
         MessageDraft.mailboxes(
-            AddressList.parse(address.path(), addressList(address, heap), limit));
+            AddressList.parseStrict(address.path(), addressList(address, heap), limit));
     if (senders.size() != 1) {
       throw address.invalid("must be one address; found " + senders.size());
     }
@@ -158,6 +158,9 @@ public final class MessageDraftBuilder {
    */
   public MessageDraft build(String fromField, String toField, String defaultMessageId)
       throws IOException {
+    if (MessageDraft.mailboxes(draft.from).isEmpty()) {
+      throw InputException.field(fromField, "is missing");
+    }
     draft.hasEnvelope = true;
     Stream.of(draft.to, draft.cc, draft.bcc).forEach(draft.envelopeTo::addAll);
     for (HeaderField field : draft.headers) {
@@ -177,9 +180,6 @@ public final class MessageDraftBuilder {
     }
     if (draft.messageId.isEmpty()) {
       draft.messageId = defaultMessageId;
-    }
-    if (MessageDraft.mailboxes(draft.from).isEmpty()) {
-      throw InputException.field(fromField, "is missing");
     }
     if (MessageDraft.mailboxes(draft.envelopeTo).isEmpty()) {
       throw new InputException(

@@ -30,8 +30,10 @@ public final class AddressList {
   private final String text;
   private final AddressLimit limit;
   private final FieldTokenizer token;
+  private final boolean needsBrackets;
 
-  private AddressList(String path, String text, AddressLimit limit) {
+  private AddressList(String path, String text, AddressLimit limit, boolean needsBrackets) {
+    this.needsBrackets = needsBrackets;
     this.path = path;
     this.text = text;
     this.limit = limit;
@@ -59,9 +61,25 @@ public final class AddressList {
    */
   public static List<NamedAddress> parse(String path, String text, AddressLimit limit)
       throws InputException {
+    return parse(path, text, limit, false);
+  }
+
+  /**
+   * Parses a list in which an address with a name needs its brackets. So {@code john
+   * doe@example.com} is an invalid address, and not the mailbox of somebody else.
+   *
+   * @throws InputException if the list is invalid or exceeds the limit
+   */
+  public static List<NamedAddress> parseStrict(String path, String text, AddressLimit limit)
+      throws InputException {
+    return parse(path, text, limit, true);
+  }
+
+  private static List<NamedAddress> parse(
+      String path, String text, AddressLimit limit, boolean needsBrackets) throws InputException {
     String unfolded = unfold(text);
     HeaderEncoder.check(path, unfolded, Integer.MAX_VALUE);
-    return new AddressList(path, unfolded, limit).list(false);
+    return new AddressList(path, unfolded, limit, needsBrackets).list(false);
   }
 
   /** Replaces line breaks between addresses, or within a folded field. No others are allowed. */
@@ -176,7 +194,7 @@ public final class AddressList {
     limit.count(path);
     // Never an address from quotes: "a@x.example" b@y.example is a mailbox of y.example.
     List<Word> names = new ArrayList<>(item.words);
-    for (int i = names.size() - 1; i >= 0 && names.size() > 1; i--) {
+    for (int i = names.size() - 1; i >= 0 && names.size() > 1 && !needsBrackets; i--) {
       if (ADDRESS.matcher(names.get(i).written()).matches()) {
         String found = names.remove(i).written().toString();
         if (names.stream().anyMatch(word -> ADDRESS.matcher(word.written()).matches())) {

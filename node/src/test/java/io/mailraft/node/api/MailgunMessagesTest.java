@@ -330,6 +330,49 @@ class MailgunMessagesTest {
         .containsOnly("<values@example.com>");
   }
 
+  @Test
+  void a_batch_keeps_the_spelling_of_its_addresses_and_guesses_none() throws Exception {
+    json(
+        200,
+        message("spelling")
+            .with("to", "Ida Lu <Ida@bücher.example>", "to", "john doe@example.net", "template", "")
+            .with(
+                "text",
+                "%recipient_fname%: %recipient.n%",
+                "h:List-Unsubscribe",
+                "%unsubscribe_url%")
+            .with("o:deliverytime", "Sat, 31 Jan 2026 12:00:00 UTC")
+            .with(
+                "recipient-variables",
+                "{\"ida@bücher.example\": {\"n\": 7}, \"a@example.net\": []}")
+            .file("attachment", "a\\b\\", "text/plain", new byte[0])
+            .post(shop, MESSAGES));
+
+    Received ida = node.inbox().awaitTo("Ida@xn--bcher-kva.example");
+    assertThat(Inbox.text(ida)).contains("Ida: 7").doesNotContain("List-Unsubscribe");
+    assertThat(((Multipart) parse(ida).getContent()).getBodyPart(1).getFileName())
+        .isEqualTo("a\\b\\");
+    String events = "/v3/example.com/events?tags=spelling&event=";
+    Await.until(
+        TIMEOUT, "the delivery", () -> shop.get(events + "delivered").body().contains("Ida@"));
+    assertThat(json(200, shop.get(events + "delivered")).findValuesAsText("recipient"))
+        .containsExactly("Ida@bücher.example");
+    assertThat(json(200, shop.get(events + "failed")).findValuesAsText("recipient"))
+        .containsExactly("john doe@example.net");
+    assertThat(
+            error(
+                400,
+                Forms.of(
+                        "from",
+                        "%recipient.n% <a@example.com>",
+                        "to",
+                        "a@example.net",
+                        "recipient-variables",
+                        "[]")
+                    .post(shop, MESSAGES)))
+        .startsWith("from: recipient variables are not supported");
+  }
+
   @ParameterizedTest
   @CsvSource({"invalid, 400", "refused@example.net, 403"})
   void a_batch_that_sends_nothing_fails_unless_it_ends_a_newsletter(String to, int status)
@@ -357,7 +400,7 @@ class MailgunMessagesTest {
     "h:Content-Type, text/html, 'h:Content-Type: the header Content-Type is generated'",
     "attachment, text, 'attachment: must be a file'",
     "colour, red, 'colour: is not a supported field'",
-    "cc, nobody, 'cc: '"
+    "cc, john doe@example.net, 'cc: '"
   })
   void an_error_names_the_field_and_nothing_is_sent(String name, String value, String text)
       throws Exception {

@@ -198,6 +198,17 @@ class SesMessagesTest {
         .contains("To: a@example.net");
   }
 
+  @Test
+  void a_raw_message_without_from_gets_its_sender() throws Exception {
+    String raw = "'Content': {'Raw': {'Data': '%s'}}".formatted(base64("Subject: no from\n\nHi"));
+    json(shop.send("POST", V2, email("shop@example.com", raw)));
+    assertThat(Inbox.text(node.inbox().awaitWith("no from")))
+        .containsPattern("(?m)^From: .*shop@example.com");
+    assertThat(
+            error(shop.send("POST", V2, email("shop@example.com", raw).replace("ada@", "ada lu@"))))
+        .startsWith("400 BadRequestException Destination: ");
+  }
+
   @ParameterizedTest
   @CsvSource({"amz-sdk-invocation-id", "aws-sdk-invocation-id"})
   void attempts_with_one_invocation_id_send_one_message(String header) throws Exception {
@@ -228,6 +239,7 @@ class SesMessagesTest {
       value = {
         "'Content': {'Template': {'TemplateName': 'a'}} | Content.Template.TemplateName: templates are not",
         "SIMPLE, 'ListManagementOptions': {'TopicName': 'a'} | ListManagementOptions.TopicName: is not supported",
+        "'Content': {'Raw': {'Data': 'YQ=='}} | Content.Raw.Data: has no header fields",
         "'Content': {} | Content.Simple: is missing",
         "'Content': {'Raw': {'Data': 'a:b'}} | Content.Raw.Data: ",
         "'Content': {'Raw': {'Data': 'YQ=='}}, 'ReplyToAddresses': ['a@example.com'] | ReplyToAddresses[0]: is not supported",

@@ -163,7 +163,7 @@ public final class FormReader {
   private void addPart(String disposition, String contentType) throws InputException {
     ContentDisposition parsed;
     try {
-      parsed = new ContentDisposition(disposition);
+      parsed = new ContentDisposition(escapeBackslashes(disposition));
     } catch (ParseException e) {
       InputException invalid =
           invalid("Content-Disposition " + InputException.quoted(disposition) + " is malformed");
@@ -177,6 +177,22 @@ public final class FormReader {
     // Clients that follow the HTML Standard write a quotation mark as %22.
     String filename = Objects.requireNonNullElse(parsed.getParameter("filename"), "");
     add(name, filename.replace("%22", "\""), contentType);
+  }
+
+  /**
+   * Some clients escape backslashes and quotation marks in file names, and those that follow the
+   * HTML Standard do not. So a backslash that escapes neither of them is a part of the name.
+   */
+  private static String escapeBackslashes(String value) {
+    StringBuilder escaped = new StringBuilder();
+    for (int i = 0; i < value.length(); i++) {
+      escaped.append(value.charAt(i));
+      if (value.charAt(i) == '\\') {
+        boolean isEscape = i + 2 < value.length() && "\\\"".indexOf(value.charAt(i + 1)) >= 0;
+        escaped.append(isEscape ? value.charAt(++i) : '\\');
+      }
+    }
+    return escaped.toString();
   }
 
   private static InputException invalid(String problem) {

@@ -99,6 +99,12 @@ final class Batch {
           InputException.Fault.TOO_LARGE,
           "a batch has at most " + FIELDS_MAX + " fields in addition to its recipients");
     }
+    for (String name : List.of("from", "cc", "bcc")) {
+      if (request.form().addresses(name, request.heap()).stream()
+          .anyMatch(list -> list.contains("%recipient"))) {
+        throw InputException.field(name, "recipient variables are not supported in this field");
+      }
+    }
     MessageForm.Field field = request.form().all(MessageForm.VARIABLES).getFirst();
     this.variables =
         new RecipientVariables(
@@ -239,7 +245,7 @@ final class Batch {
       return;
     }
     try {
-      MailgunOptions options = new MailgunOptions(context.clock());
+      MailgunOptions options = options(recipient);
       MessageDraft draft = draft(recipient.mailbox(), substitution(recipient), options, heap);
       if (options.isTest()) {
         draft.check();
@@ -262,6 +268,14 @@ final class Batch {
     }
   }
 
+  private MailgunOptions options(BatchRecipient recipient) throws InputException {
+    MailgunOptions options = new MailgunOptions(context.clock());
+    if (recipient.hasOtherSpelling()) {
+      options.field(MessageForm.TO, "v:" + MailgunEvents.SPELLING, recipient.written());
+    }
+    return options;
+  }
+
   private MessageDraft draft(
       Mailbox to,
       UnaryOperator<FieldValue> substitution,
@@ -275,8 +289,21 @@ final class Batch {
 
   private UnaryOperator<FieldValue> substitution(BatchRecipient recipient) throws IOException {
     Map<String, byte[]> values = RecipientVariables.values(variables.bytes(recipient.key()));
-    values.put("recipient_email", recipient.mailbox().address().getBytes(StandardCharsets.UTF_8));
-    values.put("recipient_name", recipient.mailbox().name().getBytes(StandardCharsets.UTF_8));
+    String name = recipient.mailbox().name();
+    int space = name.indexOf(' ');
+    Map.of(
+            "recipient",
+            recipient.mailbox().address(),
+            "recipient_email",
+            recipient.mailbox().address(),
+            "recipient_name",
+            name,
+            "recipient_fname",
+            space < 0 ? name : name.substring(0, space),
+            "recipient_lname",
+            space < 0 ? "" : name.substring(space + 1))
+        .forEach((placeholder, value) ->
+            values.put(placeholder, value.getBytes(StandardCharsets.UTF_8)));
     return text ->
         new FieldValue(
             text.path(),
@@ -291,7 +318,7 @@ final class Batch {
       return;
     }
     ApiError error = ErrorMapper.of(fault.get(), "a batch of the Mailgun API");
-    MailgunOptions options = new MailgunOptions(context.clock());
+    MailgunOptions options = options(recipient);
     MessageDraftBuilder builder = new MessageDraftBuilder(context.maxRecipients(), heap);
     builder.address(AddressField.BCC, recipient.mailbox());
     MessageDraft draft =

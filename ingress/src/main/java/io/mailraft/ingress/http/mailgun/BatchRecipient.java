@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.mailgun;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.mail.InputException;
+import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.syntax.HeaderEncoder;
@@ -16,15 +17,16 @@ import java.util.Optional;
  * Recipient of a batch.
  *
  * @param mailbox the address; with a fault, the text of the client, by which it finds the event
+ * @param written the address as the client has written it
  * @param key the address with a normalized domain, by which its variables are found
  * @param fault reason for which the address cannot get mail
  */
-record BatchRecipient(Mailbox mailbox, String key, Optional<IOException> fault) {
+record BatchRecipient(Mailbox mailbox, String written, String key, Optional<IOException> fault) {
   /** The limit of Mailgun. */
   private static final int RECIPIENTS_MAX = 1_000;
 
-  /** Length of an invalid address that is stored. */
-  private static final int INVALID_CHARS_MAX = 254;
+  /** Limit of an address as it is written. */
+  private static final int WRITTEN_CHARS_MAX = 254;
 
   /** Domain of invalid addresses in the queue (RFC 6761 6.4). */
   private static final String INVALID = "invalid";
@@ -81,24 +83,33 @@ record BatchRecipient(Mailbox mailbox, String key, Optional<IOException> fault) 
     if (item.isBlank()) {
       return List.of();
     }
+    String written = written(item);
     try {
-      return AddressList.parse(MessageForm.TO, item).stream()
+      return AddressList.parseStrict(MessageForm.TO, item, AddressLimit.unreserved()).stream()
           .flatMap(named -> named.mailboxes().stream())
-          .map(mailbox -> new BatchRecipient(mailbox, mailbox.address(), Optional.empty()))
+          .map(mailbox -> new BatchRecipient(mailbox, written, mailbox.address(), Optional.empty()))
           .toList();
     } catch (InputException e) {
       if (CharMatcher.anyOf(",;").matchesAnyOf(item) && CharMatcher.is('@').countIn(item) > 1) {
         throw e; // One event would hide the loss of several recipients.
       }
-      String text = HeaderEncoder.withoutControls(item).strip();
-      int open = text.lastIndexOf('<');
-      if (open >= 0 && text.endsWith(">")) {
-        text = text.substring(open + 1, text.length() - 1);
-      }
-      text = StoredTexts.shortened(text, INVALID_CHARS_MAX);
-      Mailbox invalid = new Mailbox("", text.contains("@") ? text : text + "@" + INVALID, INVALID);
-      return List.of(new BatchRecipient(invalid, key(text), Optional.of(e)));
+      Mailbox invalid =
+          new Mailbox("", written.contains("@") ? written : written + "@" + INVALID, INVALID);
+      return List.of(new BatchRecipient(invalid, written, key(written), Optional.of(e)));
     }
+  }
+
+  private static String written(String item) {
+    String text = HeaderEncoder.withoutControls(item).strip();
+    int open = text.lastIndexOf('<');
+    return StoredTexts.shortened(
+        open >= 0 && text.endsWith(">") ? text.substring(open + 1, text.length() - 1) : text,
+        WRITTEN_CHARS_MAX);
+  }
+
+  /** Returns whether the client has written this address in another way than the queue does. */
+  boolean hasOtherSpelling() {
+    return !written.equals(key) && key(written).equals(key);
   }
 
   /** Returns the {@link #key} of an address without a name. */

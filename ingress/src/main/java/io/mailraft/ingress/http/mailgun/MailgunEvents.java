@@ -8,6 +8,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.value.TextForm;
+import io.mailraft.ingress.http.submission.OptionsBuilder;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.suppression.SuppressionEntry;
@@ -21,6 +22,11 @@ import java.util.Optional;
 
 /** Events in the format of Mailgun, for its list of events and for its webhooks. */
 public final class MailgunEvents {
+  /**
+   * Name in the metadata of the address as a batch has written it, if the queue has another form.
+   */
+  static final String SPELLING = "mailraft-to";
+
   private static final String FAILED = "failed";
   private static final Map<EventKind, String> NAMES =
       Map.of(
@@ -83,7 +89,7 @@ public final class MailgunEvents {
   public static ObjectNode item(
       MessageEvent event, String id, long millis, List<String> recipients) {
     Envelope envelope = event.message().envelope();
-    String recipient = recipients.isEmpty() ? "" : recipients.getFirst();
+    String recipient = recipients.isEmpty() ? "" : spelling(recipients.getFirst(), envelope);
     BigDecimal seconds = BigDecimal.valueOf(millis, 3);
     ObjectNode item =
         Json.object()
@@ -107,6 +113,16 @@ public final class MailgunEvents {
     severity(event).ifPresent(severity -> item.put("severity", severity));
     addResult(item, event);
     return item;
+  }
+
+  /** Ghost finds a member only by the exact address, such as one with a domain in Unicode. */
+  private static String spelling(String address, Envelope envelope) {
+    return Optional.of(envelope.getMetadata())
+        .filter(metadata -> metadata.contains(SPELLING))
+        .flatMap(OptionsBuilder::parseMetadata)
+        .map(metadata -> metadata.path(SPELLING).asText())
+        .filter(written -> BatchRecipient.key(written).equals(address))
+        .orElse(address);
   }
 
   private static void addResult(ObjectNode item, MessageEvent event) {

@@ -64,7 +64,7 @@ final class MailgunOptions {
       case "deliverytime" ->
           options.sendAt(
               path,
-              MessageDate.instant(value)
+              MessageDate.instant(value.replace(" UTC", " GMT"))
                   .orElseThrow(() ->
                       InputException.field(
                           path, "must be a date such as Sat, 31 Jan 2026 12:00:00 +0000")));

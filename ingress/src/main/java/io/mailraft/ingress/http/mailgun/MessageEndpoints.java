@@ -121,7 +121,7 @@ final class MessageEndpoints {
 
   private String submitMime(Request request) throws IOException, QueueException {
     for (MessageForm.Field field : request.form().fields()) {
-      if (!List.of(MessageForm.TO, "message").contains(field.name())
+      if (!List.of("from", MessageForm.TO, "message").contains(field.name())
           && !MailgunOptions.isOption(field.name())) {
         throw field.value().invalid("is not supported together with a MIME message");
       }
@@ -148,7 +148,10 @@ final class MessageEndpoints {
     });
     String id = message.messageId(request.messageId(UUID.randomUUID()));
     MailEnvelope mail =
-        message.envelope(Optional.empty(), to, new HeaderEnvelope.Names("Sender", MessageForm.TO));
+        message.envelope(
+            request.form().addresses("from", request.heap()).stream().findFirst(),
+            to,
+            new HeaderEnvelope.Names("from", MessageForm.TO));
     if (!options.isTest()) {
       message.submit(mail, request.client(), options.build(Optional.empty()), request.log());
     }

@@ -50,7 +50,10 @@ final class MessageForm {
   MessageForm(List<FormField> form) throws IOException {
     for (FormField field : form) {
       String name = withoutIndex(field.name());
-      fields.add(new Field(name, FILES.contains(name) ? field.binary() : field.text(), field));
+      // Clients also send the fields that they do not use.
+      if (field.length() > 0 || name.startsWith("v:") || !field.filename().isEmpty()) {
+        fields.add(new Field(name, FILES.contains(name) ? field.binary() : field.text(), field));
+      }
     }
     for (String name : SINGLE) {
       if (all(name).size() > 1) {
@@ -131,6 +134,7 @@ final class MessageForm {
       if (name.equals("from")) {
         read(field, draft, options, substitution, heap);
       } else if (name.equals("subject")
+          || AsciiCase.equal(name, "h:from")
           || MailgunOptions.isOption(name)
           || (name.startsWith("h:") && MailgunOptions.isHeader(name.substring(2)))) {
         try {
@@ -230,7 +234,10 @@ final class MessageForm {
   private static String withoutMailgunLinks(String entries) {
     return Splitter.on(',')
         .splitToStream(entries)
-        .filter(entry -> !(entry.strip().startsWith("<%") && entry.strip().endsWith("%>")))
+        .filter(entry -> {
+          String uri = CharMatcher.anyOf(" \t<>").trimFrom(entry);
+          return !(uri.startsWith("%") && uri.endsWith("%"));
+        })
         .collect(Collectors.joining(","));
   }
 }

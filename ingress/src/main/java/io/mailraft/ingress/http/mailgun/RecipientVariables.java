@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.compose.content.FieldValue;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.SpoolFile;
@@ -69,12 +70,13 @@ final class RecipientVariables {
     InputException.take(heap, HEAP_PER_BYTE * Math.min(length, RECIPIENT_BYTES_MAX), field::path);
     try (JsonParser json =
         JSON.createParser(new InputStreamReader(field.open(), StandardCharsets.UTF_8))) {
-      expectObject(json, field);
-      while (json.nextToken() == JsonToken.FIELD_NAME) {
+      boolean isOpen = beginObject(json, field);
+      while (isOpen && json.nextToken() == JsonToken.FIELD_NAME) {
         String address = normalizer.apply(json.getText());
-        InputException.take(heap, ADDRESS_BYTES + 2L * address.length(), field::path);
-        expectObject(json, field);
-        ranges.put(address, copyValues(json, field, address));
+        InputException.take(heap, 2 * (ADDRESS_BYTES + 2L * address.length()), field::path);
+        Range range = beginObject(json, field) ? copyValues(json, field, address) : NONE;
+        ranges.put(address, range);
+        ranges.putIfAbsent(AsciiCase.lower(address), range);
       }
       if (json.nextToken() != null) {
         throw field.invalid("has unexpected content after the object");
@@ -87,10 +89,17 @@ final class RecipientVariables {
     }
   }
 
-  private static void expectObject(JsonParser json, FieldValue field) throws IOException {
-    if (json.nextToken() != JsonToken.START_OBJECT) {
+  /** Reads the start of an object. Returns false if the object has ended already. */
+  private static boolean beginObject(JsonParser json, FieldValue field) throws IOException {
+    JsonToken start = json.nextToken();
+    // PHP writes an empty object as [].
+    if (start == JsonToken.START_ARRAY && json.nextToken() == JsonToken.END_ARRAY) {
+      return false;
+    }
+    if (start != JsonToken.START_OBJECT) {
       throw field.invalid("must be an object such as {\"ada@example.net\": {\"name\": \"Ada\"}}");
     }
+    return true;
   }
 
   private Range copyValues(JsonParser json, FieldValue field, String address) throws IOException {
@@ -122,12 +131,16 @@ final class RecipientVariables {
 
   /** Returns the size of the values of a normalized address, in bytes. */
   int length(String address) {
-    return ranges.getOrDefault(address, NONE).length();
+    return range(address).length();
+  }
+
+  private Range range(String address) {
+    return ranges.getOrDefault(address, ranges.getOrDefault(AsciiCase.lower(address), NONE));
   }
 
   /** Returns the values of a normalized address in the form that {@link #values} reads. */
   byte[] bytes(String address) throws IOException {
-    Range range = ranges.getOrDefault(address, NONE);
+    Range range = range(address);
     return spool.read(range.offset(), range.length()).readAllBytes();
   }
 

@@ -5,6 +5,7 @@ import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
+import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
 import io.mailraft.mail.header.SubjectText;
@@ -47,7 +48,7 @@ public final class RawMessage {
    * Reads the header section of a message. Its lines can end with LF alone.
    *
    * @param path name of the field with the message, for error messages
-   * @throws InputException if the message is empty, or its header section is too large
+   * @throws InputException if the header section is missing or too large
    */
   public RawMessage(
       String path, InputStream content, HttpSubmissionContext context, HeapReservation heap)
@@ -71,10 +72,10 @@ public final class RawMessage {
                 .formatted(path, context.limits().maxHeaderBytes()));
       }
     }
-    if (read.size() == 0) {
-      throw InputException.field(path, "is empty");
-    }
     start = read.toByteArray();
+    if (!headers().iterator().hasNext()) {
+      throw InputException.field(path, "has no header fields; it must be a complete message");
+    }
   }
 
   /** Returns the name of a header field for error messages. */
@@ -97,9 +98,12 @@ public final class RawMessage {
   public MailEnvelope envelope(
       Optional<String> sender, List<String> recipients, HeaderEnvelope.Names names)
       throws InputException {
-    return new HeaderEnvelope(
-            sender, recipients, AddressLimit.of(context.maxRecipients(), heap), names)
-        .with(headers());
+    AddressLimit limit = AddressLimit.of(context.maxRecipients(), heap);
+    for (String list : recipients) {
+      // The envelope would also accept a name without brackets.
+      var _ = AddressList.parseStrict(names.to(), list, limit);
+    }
+    return new HeaderEnvelope(sender, recipients, limit, names).with(headers());
   }
 
   private HeaderFields headers() {
@@ -154,6 +158,9 @@ public final class RawMessage {
     }
     try (StreamedSubmission submission =
         new StreamedSubmission(context, client, options, false, heap)) {
+      if (!mail.sender().isEmpty()) {
+        submission.completeFrom(mail.sender());
+      }
       submission.copy(out -> {
         out.write(start);
         rest.transferTo(out);

@@ -74,6 +74,11 @@ public final class StreamedSubmission implements AutoCloseable {
     this.message = new IncomingMessage(context.context(), context.hostname(), options, heap);
   }
 
+  /** Completes a From field that is missing or has no domain. Must precede the content. */
+  void completeFrom(String sender) {
+    message.completeFrom(sender);
+  }
+
   /** Writes the next bytes of the message. */
   private void write(byte[] block, int offset, int count) throws IOException {
     lines.write(block, offset, count);
