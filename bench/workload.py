@@ -47,6 +47,13 @@ class Corpus:
                 f'<a href="https://links.{measuring.SENDER_DOMAIN}/c/{base64.urlsafe_b64encode(r.randbytes(36)).decode()}" '
                 f'target="_blank" style="color:#0b57d0;text-decoration:none">{self._sentence(3)}</a></td></tr>\n')
 
+    def html(self, size):
+        """Returns rows of a table with at least this number of bytes."""
+        rows = ''
+        while len(rows) < size:
+            rows += self._row()
+        return rows
+
     def _message(self, text_bytes, attachment_bytes):
         html = b'<p>Order ##########</p>\n<table role="presentation" width="100%">\n'
         while len(html) < text_bytes:
