@@ -26,6 +26,9 @@ public enum Prerequisite {
   DOCKER("docker.io", "has docker"),
   FAKETIME("faketime", "has faketime"),
   FISH("fish", "has fish"),
+  GHOST(
+      "MySQL 8, and Ghost in the directory MAILRAFT_GHOST",
+      "has node mysqld && test -d \"$MAILRAFT_GHOST/core\""),
   GIT("git", "has git"),
   HAPROXY("haproxy", "has haproxy"),
   JQ("jq", "has jq"),

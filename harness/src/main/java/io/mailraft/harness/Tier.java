@@ -36,6 +36,8 @@ public enum Tier {
   APPLICATION_BUGS(20),
   /** Needs torture runs with seeded bugs in the handling of sick nodes. */
   SICK_NODE_BUGS(30),
+  /** Needs an installation of Ghost, and the minutes until Ghost asks for events. */
+  GHOST(20),
   /** Needs a container engine, and the image that {@code packaging/build} creates. */
   CONTAINERS(20);
 

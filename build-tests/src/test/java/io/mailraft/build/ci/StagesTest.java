@@ -24,7 +24,7 @@ class StagesTest {
   private static final String PRINTING_STAGES =
       """
       source .ci/run
-      for each in find_jdk need_{debian,conda,test_programs,container_engine} install_conda test_packages; do
+      for each in find_jdk need_{debian,conda,test_programs,ghost,container_engine} install_conda test_packages; do
         eval "$each() { echo installs; }"
       done
       for each in stage_{workflows,docs,torture,packages,upgrade,arm64,year,chart,bare}; do eval "$each() { :; }"; done
