@@ -379,7 +379,9 @@ public final class IncomingMessage implements AutoCloseable {
             .setBodyHash(ByteString.copyFrom(Base64.getDecoder().decode(scanned.hash())))
             .setBodyForm(form(scanned))
             .setNotify(
-                sender.isEmpty() ? "" : context.conditions(headers.automatic() || isDaemon(sender)))
+                sender.isEmpty() || !options.notifiesSender()
+                    ? ""
+                    : context.conditions(headers.automatic() || isDaemon(sender)))
             .setReturned(mail.returned())
             .setEnvelopeId(mail.envelopeId())
             .setApiKey(clientInfo.rights().account().flatMap(Account::keyId).orElse(""))

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param key idempotency key of the request
  * @param priority priority in the queue
  * @param unsubscribeList list from which the recipients can unsubscribe (RFC 8058)
+ * @param notifiesSender whether the sender gets the configured notifications, such as bounces
  */
 public record SubmissionOptions(
     List<String> tags,
@@ -26,7 +27,8 @@ public record SubmissionOptions(
     Optional<String> zone,
     Optional<RequestKey> key,
     Optional<Priority> priority,
-    Optional<String> unsubscribeList) {
+    Optional<String> unsubscribeList,
+    boolean notifiesSender) {
 
   /** Maximum number of tags of a message. */
   public static final int TAGS_MAX = 16;
@@ -61,6 +63,13 @@ public record SubmissionOptions(
         zone,
         key,
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        true);
+  }
+
+  /** Returns these options for a client that expects failures only as events. */
+  public SubmissionOptions withoutNotifications() {
+    return new SubmissionOptions(
+        tags, metadata, sendAtMillis, deliverByMillis, zone, key, priority, unsubscribeList, false);
   }
 }

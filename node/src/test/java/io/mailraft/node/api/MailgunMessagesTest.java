@@ -13,6 +13,9 @@ import io.mailraft.node.rig.Forms;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.TestNode;
+import io.mailraft.testkit.SessionStage;
+import io.mailraft.testkit.SinkAction;
+import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink.Received;
 import io.mailraft.testkit.cluster.Await;
 import jakarta.mail.Multipart;
@@ -138,6 +141,32 @@ class MailgunMessagesTest {
     assertThat(stored.findValuesAsText("recipient"))
         .containsExactly(
             "zoe@example.net", "bob@example.net", "cc@example.net", "hidden@example.net");
+  }
+
+  @Test
+  void the_sender_gets_no_bounce_message() throws Exception {
+    node.inbox()
+        .setScript(SinkScript.at(SessionStage.RCPT, SinkAction.reply("550 5.1.1 No such user")));
+    try {
+      json(200, message("dead").with("to", "dead@example.net").post(shop, MESSAGES));
+      String id = stored(shop, "dead").at("/0/id").asText();
+      node.awaitTimeline(id, "No such user");
+      // Notifications are written in the order of the failures.
+      String later =
+          json(
+                  202,
+                  shop.post(
+                      "/v1/messages", "{'from': 'shop@example.com', 'to': 'dead@example.net'}"))
+              .get("id")
+              .asText();
+      Await.until(
+          TIMEOUT,
+          "a notification",
+          () -> shop.get("/v1/messages/" + later + "/events").body().contains("notified"));
+      assertThat(shop.get("/v1/messages/" + id + "/events").body()).doesNotContain("notified");
+    } finally {
+      node.inbox().setScript(_ -> SinkAction.PROCEED);
+    }
   }
 
   @Test

@@ -78,9 +78,6 @@ class GhostTest {
   }
 
   private void store(SmtpSink.Received message) {
-    if (message.mailFrom().isEmpty()) {
-      return; // The notification about the bounce.
-    }
     try {
       Path file = Files.write(Files.createTempFile(directory, "mail-", ".eml"), message.content());
       arrivals.add(new Arrival(message.recipients(), file));

@@ -96,6 +96,7 @@ final class MailgunOptions {
   }
 
   SubmissionOptions build(Optional<RequestKey> key) {
-    return options.build(key);
+    // As at Mailgun. Otherwise, the From of a newsletter would get a bounce for each dead address.
+    return options.build(key).withoutNotifications();
   }
 }

@@ -249,6 +249,7 @@ final class SubmissionOptionsReader implements ApiFieldReader {
         zone,
         key,
         priority,
-        unsubscribeList);
+        unsubscribeList,
+        true);
   }
 }
