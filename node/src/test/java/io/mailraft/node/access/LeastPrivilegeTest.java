@@ -118,6 +118,7 @@ class LeastPrivilegeTest {
             "POST /emails",
             "POST /emails/batch",
             "GET /v1/account",
+            "GET /v2/email/account",
             "GET /v1/openapi.json",
             "GET /healthz",
             "GET /readyz",
