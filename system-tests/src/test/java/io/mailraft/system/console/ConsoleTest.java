@@ -612,7 +612,8 @@ class ConsoleTest {
     console.savePicture("account");
     console.button("Save").click();
     page.getByPlaceholder("Account, domain or key id").fill("CODE");
-    assertThat(page.locator("tbody th")).hasText("codes");
+    // A single text would fail at once while the list still has other accounts.
+    assertThat(page.locator("tbody th")).hasText(new String[] {"codes"});
     page.locator("tbody th a").click();
     console.button("Change quota").click();
     field("Recipients").fill("1000/hour, 5000/day");
@@ -635,7 +636,7 @@ class ConsoleTest {
     page.getByLabel("Name").fill("signing");
     console.button("Save").click();
     page.getByPlaceholder("Account, domain or key id").fill("signing");
-    assertThat(page.locator("tbody th")).hasText("signing");
+    assertThat(page.locator("tbody th")).hasText(new String[] {"signing"});
     page.locator("tbody th a").click();
     console.button("New key").click();
     field("Purpose").fill("shop");
