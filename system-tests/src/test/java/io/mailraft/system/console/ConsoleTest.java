@@ -610,11 +610,7 @@ class ConsoleTest {
     page.getByLabel("Weight").fill("3");
     page.getByLabel("Default priority").selectOption("high");
     console.savePicture("account");
-    console.button("Save").click();
-    page.getByPlaceholder("Account, domain or key id").fill("CODE");
-    // A single text would fail at once while the list still has other accounts.
-    assertThat(page.locator("tbody th")).hasText(new String[] {"codes"});
-    page.locator("tbody th a").click();
+    saveAndOpenAccount("CODE", "codes");
     console.button("Change quota").click();
     field("Recipients").fill("1000/hour, 5000/day");
     console.button("Save").click();
@@ -634,10 +630,7 @@ class ConsoleTest {
     console.show("accounts");
     console.button("New account").click();
     page.getByLabel("Name").fill("signing");
-    console.button("Save").click();
-    page.getByPlaceholder("Account, domain or key id").fill("signing");
-    assertThat(page.locator("tbody th")).hasText(new String[] {"signing"});
-    page.locator("tbody th a").click();
+    saveAndOpenAccount("signing", "signing");
     console.button("New key").click();
     field("Purpose").fill("shop");
     page.getByLabel("SES key").check();
@@ -645,6 +638,17 @@ class ConsoleTest {
     assertThat(page.locator("dialog")).containsText("The access key id is mr_");
     console.button("Done").click();
     assertThat(page.locator("[aria-labelledby=keys] tbody th")).containsText("(SES)");
+  }
+
+  /** Saves the form of a new account, searches the account in the list, and opens its page. */
+  private void saveAndOpenAccount(String search, String name) {
+    console.button("Save").click();
+    // The page behind an open dialog takes no input.
+    assertThat(page.locator("dialog[open]")).hasCount(0);
+    page.getByPlaceholder("Account, domain or key id").fill(search);
+    // A single text would fail at once while the list still has other accounts.
+    assertThat(page.locator("tbody th")).hasText(new String[] {name});
+    page.locator("tbody th a").click();
   }
 
   private Locator field(String label) {
