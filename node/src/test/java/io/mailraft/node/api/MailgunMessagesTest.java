@@ -283,6 +283,23 @@ class MailgunMessagesTest {
   }
 
   @Test
+  void a_repeated_batch_sends_the_mail_of_a_recipient_whose_refusal_has_ended() throws Exception {
+    for (String subject : List.of("a".repeat(9_000), "short", "short")) {
+      json(
+          200,
+          message("bulk-email")
+              .with("o:tag", "ended", "v:email-id", "ended", "subject", "%recipient.s%")
+              .with("to", "first@example.net, ended@example.net")
+              .with("recipient-variables", "{\"ended@example.net\": {\"s\": \"" + subject + "\"}}")
+              .post(shop, MESSAGES));
+    }
+
+    assertThat(stored(shop, "ended").findValuesAsText("recipient"))
+        .containsExactlyInAnyOrder("first@example.net", "ended@example.net", "ended@example.net");
+    node.inbox().awaitTo("ended@example.net");
+  }
+
+  @Test
   void other_clients_can_use_one_id_for_different_mail() throws Exception {
     for (String link : List.of("first", "first", "second")) {
       json(200, newsletter("example.com", "reset", link, 1).post(shop, MESSAGES));

@@ -53,10 +53,10 @@ final class Batch {
   /** An editor retries a failed newsletter by hand, for example after a weekend. */
   private static final int GHOST_EXTRA_DAYS = 6;
 
-  /** The key alone identifies a message of a batch. */
+  /** Constant fingerprint, because the idempotency key already covers all fields that count. */
   private static final byte[] NO_FINGERPRINT = new byte[RequestKey.BYTES];
 
-  /** Each field is read again for each recipient (I13). */
+  /** Limit of the fields except {@code to}, because each is read for each recipient (I13). */
   private static final int FIELDS_MAX = 500;
 
   private static final int WORD_CHARS_MAX = 4 << 10;
@@ -77,10 +77,10 @@ final class Batch {
   /** Message-IDs of the accepted messages, by their position. */
   private final NavigableMap<Integer, String> accepted = new ConcurrentSkipListMap<>();
 
-  /** Faults that can be those of single recipients, by their position. */
+  /** Errors that can concern only one recipient, by the position of the recipient. */
   private final NavigableMap<Integer, IOException> refused = new ConcurrentSkipListMap<>();
 
-  /** Faults that have stopped the batch, the first one first. */
+  /** Errors that have stopped the batch, in the order of their occurrence. */
   private final Queue<Exception> failures = new ConcurrentLinkedQueue<>();
 
   /**
@@ -113,7 +113,7 @@ final class Batch {
     this.mailing = mailing(request.form(), isOfGhost);
     this.defaultId =
         request.messageId(
-            key(recipients.getFirst())
+            key(recipients.getFirst(), false)
                 .map(key -> UUID.nameUUIDFromBytes(key.hash().toByteArray()))
                 .orElseGet(UUID::randomUUID));
   }
@@ -145,7 +145,11 @@ final class Batch {
     return Optional.of(hash.hash());
   }
 
-  private Optional<RequestKey> key(BatchRecipient recipient) throws IOException {
+  /**
+   * Returns the idempotency key of a recipient's message, or of the record of its refusal. The two
+   * differ, so that a repeated batch sends the mail if the cause of the refusal has ended.
+   */
+  private Optional<RequestKey> key(BatchRecipient recipient, boolean ofRefusal) throws IOException {
     if (mailing.isEmpty()) {
       return Optional.empty();
     }
@@ -154,7 +158,7 @@ final class Batch {
     String key =
         String.join(
             "\n",
-            "mailgun",
+            ofRefusal ? "mailgun refusal" : "mailgun",
             mailing.get().toString(),
             Hashing.sha256().hashBytes(values).toString(),
             recipient.key());
@@ -251,7 +255,12 @@ final class Batch {
         draft.check();
       } else {
         DraftSubmitter.submit(
-            draft, context, request.client(), options.build(key(recipient)), heap, logs.get(index));
+            draft,
+            context,
+            request.client(),
+            options.build(key(recipient, false)),
+            heap,
+            logs.get(index));
       }
       logs.get(index).onAccepted();
       accepted.put(index, draft.messageId());
@@ -326,7 +335,7 @@ final class Batch {
     if (!options.isTest()) {
       try (StreamedSubmission submission =
           new StreamedSubmission(
-              context, request.client(), options.build(key(recipient)), false, heap)) {
+              context, request.client(), options.build(key(recipient, true)), false, heap)) {
         submission.commitCancelled(
             draft::writeTo, draft.envelope().orElseThrow(), "not accepted: " + error.message());
       }

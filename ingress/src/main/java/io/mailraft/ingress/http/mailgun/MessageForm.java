@@ -143,6 +143,7 @@ final class MessageForm {
           if (e.fault() == InputException.Fault.BUSY) {
             throw e;
           }
+          // The event reports the first error of this recipient, and omits the invalid field.
         }
       }
     }
