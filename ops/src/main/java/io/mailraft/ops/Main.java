@@ -176,7 +176,8 @@ public final class Main {
     CommandLine line = commands(name);
     BaseCommand.prepare(line);
     AdminCommand.addServerOptions(line);
-    return line.setCaseInsensitiveEnumValuesAllowed(true);
+    // A value like @example.com must not stand for the content of a file.
+    return line.setCaseInsensitiveEnumValuesAllowed(true).setExpandAtFiles(false);
   }
 
   /**
