@@ -12,16 +12,13 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.time.DateTimeException;
-import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 
 /**
  * Reader of suppression entries from CSV, or from a list with one address per line.
@@ -85,12 +82,15 @@ public final class SuppressionCsvReader implements AutoCloseable {
   private final CsvReader<CsvRecord> reader;
   private final CloseableIterator<CsvRecord> records;
   private final Suppression defaults;
+  private final ToLongFunction<String> millis;
   private Map<Column, Integer> columns = Map.of();
 
   /**
    * @param defaults values of columns that are missing or empty
+   * @param millis reader of a date, which returns Unix milliseconds or throws {@link
+   *     DateTimeException}
    */
-  public SuppressionCsvReader(Reader in, Suppression defaults) {
+  public SuppressionCsvReader(Reader in, Suppression defaults, ToLongFunction<String> millis) {
     this.reader =
         CsvReader.builder()
             .maxBufferSize(FIELD_CHARS_MAX)
@@ -105,6 +105,7 @@ public final class SuppressionCsvReader implements AutoCloseable {
                 in);
     this.records = reader.iterator();
     this.defaults = defaults;
+    this.millis = millis;
   }
 
   /**
@@ -183,7 +184,7 @@ public final class SuppressionCsvReader implements AutoCloseable {
         problem.isEmpty() && entry.getAddress().isEmpty() ? "has no address" : problem);
   }
 
-  private static void set(Suppression.Builder entry, Column column, String value) {
+  private void set(Suppression.Builder entry, Column column, String value) {
     switch (column) {
       case ADDRESS -> entry.setAddress(value);
       case ACCOUNT ->
@@ -191,35 +192,8 @@ public final class SuppressionCsvReader implements AutoCloseable {
       case LIST -> entry.setList(value);
       case REASON -> entry.setReason(value);
       case SOURCE -> entry.setSource(value);
-      case SINCE -> entry.setSinceMillis(millis(value));
-      case UNTIL -> entry.setUntilMillis(millis(value));
-    }
-  }
-
-  /**
-   * Reads a time: ISO 8601 with or without a time zone (UTC), a date, or Unix seconds.
-   *
-   * @throws DateTimeException if the text is none of these
-   */
-  public static long millis(String text) {
-    if (text.length() >= 9
-        && text.length() <= 11
-        && text.chars().allMatch(c -> c >= '0' && c <= '9')) {
-      return Long.parseLong(text) * 1000;
-    }
-    if (text.length() == "2026-01-31".length()) {
-      return LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant().toEpochMilli();
-    }
-    String iso = text.replace(' ', 'T');
-    boolean hasOffset =
-        iso.endsWith("Z")
-            || Math.max(iso.lastIndexOf('+'), iso.lastIndexOf('-')) > iso.indexOf('T');
-    Instant time =
-        hasOffset ? Instant.parse(iso) : LocalDateTime.parse(iso).toInstant(ZoneOffset.UTC);
-    try {
-      return time.toEpochMilli();
-    } catch (ArithmeticException e) {
-      throw new DateTimeException("the year is out of range: " + text, e);
+      case SINCE -> entry.setSinceMillis(millis.applyAsLong(value));
+      case UNTIL -> entry.setUntilMillis(millis.applyAsLong(value));
     }
   }
 

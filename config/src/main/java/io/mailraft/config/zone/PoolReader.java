@@ -3,6 +3,7 @@ package io.mailraft.config.zone;
 import com.google.re2j.Pattern;
 import io.mailraft.config.node.ClusterReader;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.yaml.YamlSection;
@@ -240,7 +241,7 @@ final class PoolReader {
   private static LocalDate date(String text) {
     if (DATE.matcher(text).matches()) {
       try {
-        return LocalDate.parse(text);
+        return Dates.withZoneOrDay(text).toLocalDate();
       } catch (DateTimeException e) {
         throw new IllegalArgumentException(invalidDate(text), e);
       }

@@ -26,6 +26,7 @@ import com.linecorp.armeria.common.logging.RequestLogProperty;
 import io.mailraft.api.StandardWebhooks;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.CertificateProblem;
@@ -41,8 +42,6 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -289,7 +288,7 @@ public final class WebhookClient implements AutoCloseable {
       return Optional.of(Duration.ofSeconds(Long.parseLong(value)));
     }
     try {
-      Instant until = ZonedDateTime.parse(value, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant();
+      Instant until = Dates.withZone(value).toInstant();
       return Optional.of(Duration.between(clock.instant(), until)).filter(Duration::isPositive);
     } catch (DateTimeException e) {
       return Optional.empty();

@@ -440,6 +440,8 @@ class MailgunMessagesTest {
     "o:dkim, no, 'o:dkim: this value is not supported'",
     "o:sending-ip, 192.0.2.1, 'o:sending-ip: is not supported'",
     "o:deliverytime, tomorrow, 'o:deliverytime: must be a date'",
+    "o:deliverytime, 2026-01-31 12:00, 'o:deliverytime: must be a date'",
+    "o:deliverytime, 31 Feb 2026 12:00:00 +0000, 'o:deliverytime: must be a date'",
     "o:testmode, perhaps, 'o:testmode: must be yes or no'",
     "h:X-Mailgun-Recipient-Variables, {}, 'h:X-Mailgun-Recipient-Variables: is not supported'",
     "h:X-Mailgun-Variables, [], 'h:X-Mailgun-Variables: must be a JSON object'",
@@ -567,7 +569,11 @@ class MailgunMessagesTest {
         200,
         message("later")
             .with("to", "later@example.net")
-            .with("o:deliverytime", DateTimeFormatter.RFC_1123_DATE_TIME.format(due))
+            .with(
+                "o:deliverytime",
+                DateTimeFormatter.RFC_1123_DATE_TIME
+                    .format(due.minusHours(5))
+                    .replace("GMT", "EST"))
             .post(shop, MESSAGES));
     assertThat(stored(shop, "later").toString())
         .contains(due.toInstant().toString().replace("Z", ""));

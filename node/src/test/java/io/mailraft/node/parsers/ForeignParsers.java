@@ -294,7 +294,7 @@ final class ForeignParsers {
             .special(ADDRESS + "\n", "…", "<…>")
             .shapes(ADDRESS_LISTS),
         ofText("date", MimeParsers::date)
-            .covers("MessageDate")
+            .covers("MessageDate Dates")
             .refusesWith(InputException.class)
             .example("Sat, 31 Jan 2026 12:00:00 +0000 (UTC)")
             .special(" ()1-", "…", "Sat, 31 Jan 2026 12:00:00 +0000 …", "2026-01-31T12:00:00.…")

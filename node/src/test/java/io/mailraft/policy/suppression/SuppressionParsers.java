@@ -2,6 +2,7 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.suppression.SuppressionCsvReader;
+import io.mailraft.config.value.Dates;
 import java.io.IOException;
 import java.io.StringReader;
 
@@ -11,7 +12,8 @@ public final class SuppressionParsers {
 
   public static Object csv(String text) throws IOException {
     try (SuppressionCsvReader reader =
-        new SuppressionCsvReader(new StringReader(text), Suppression.getDefaultInstance())) {
+        new SuppressionCsvReader(
+            new StringReader(text), Suppression.getDefaultInstance(), Dates::exportedMillis)) {
       return reader.next(Integer.MAX_VALUE).stream()
           .map(line -> SuppressedAddress.of(line.entry().getAddress()))
           .toList();

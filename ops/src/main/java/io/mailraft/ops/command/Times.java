@@ -1,12 +1,10 @@
 package io.mailraft.ops.command;
 
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.Durations;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDate;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.function.Function;
 
@@ -44,12 +42,9 @@ public final class Times {
 
   private static Instant parse(String text, Function<Duration, Instant> fromNow, String example) {
     try {
-      if (text.indexOf('-') < 0) {
-        return fromNow.apply(Durations.parse(text));
-      }
-      return text.indexOf(':') < 0
-          ? LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant()
-          : OffsetDateTime.parse(text).toInstant();
+      return Durations.isDuration(text)
+          ? fromNow.apply(Durations.parse(text))
+          : Dates.withZoneOrDay(text).toInstant();
     } catch (IllegalArgumentException | DateTimeException e) {
       throw new IllegalArgumentException(
           "'%s' is not a time, like 2030-01-31, 2030-01-31T10:00:00Z, or 2h for %s"

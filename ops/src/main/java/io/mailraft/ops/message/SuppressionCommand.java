@@ -13,6 +13,7 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.CurrentUser;
 import io.mailraft.api.suppression.SuppressionCsvReader;
 import io.mailraft.api.suppression.SuppressionCsvWriter;
+import io.mailraft.config.value.Dates;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
@@ -202,7 +203,7 @@ public final class SuppressionCommand extends AdminCommand {
   private void read(String file, Suppression defaults, Batch batch)
       throws AdminException, IOException {
     try (Reader in = open(file);
-        SuppressionCsvReader csv = new SuppressionCsvReader(in, defaults)) {
+        SuppressionCsvReader csv = new SuppressionCsvReader(in, defaults, Dates::exportedMillis)) {
       List<SuppressionCsvReader.Line> lines = next(csv, file);
       while (!lines.isEmpty()) {
         batch.apply(lines);

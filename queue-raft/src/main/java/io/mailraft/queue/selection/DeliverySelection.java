@@ -5,6 +5,7 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.MessageIdField;
@@ -25,7 +26,6 @@ import io.mailraft.runtime.flow.AccountIds;
 import java.net.InetAddress;
 import java.time.DateTimeException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -128,9 +128,10 @@ public final class DeliverySelection {
 
   private static MessageId idAt(String field, String time, long missingMillis) {
     try {
-      long millis = time.isEmpty() ? missingMillis : Instant.parse(time).toEpochMilli();
+      long millis =
+          time.isEmpty() ? missingMillis : Dates.withZoneOrDay(time).toInstant().toEpochMilli();
       return new MessageId(Math.clamp(millis, 0, MessageQuery.MILLIS_END) << 20, 0);
-    } catch (DateTimeException | ArithmeticException e) {
+    } catch (DateTimeException e) {
       throw new IllegalArgumentException(field + ": expected a time like 2030-01-31T10:00:00Z", e);
     }
   }

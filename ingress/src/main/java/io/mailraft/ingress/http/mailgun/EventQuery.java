@@ -5,13 +5,12 @@ import static io.mailraft.ingress.http.v1.QueryParameters.invalid;
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageEvent;
 import java.time.DateTimeException;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -160,9 +159,7 @@ record EventQuery(long firstSecond, long lastSecond, boolean ascending, int limi
       return OptionalLong.of(Long.parseLong(parts.getFirst()));
     }
     try {
-      ZonedDateTime time =
-          ZonedDateTime.parse(text.replace(" UTC", " GMT"), DateTimeFormatter.RFC_1123_DATE_TIME);
-      return OptionalLong.of(Math.clamp(time.toEpochSecond(), 0, SECOND_MAX));
+      return OptionalLong.of(Math.clamp(Dates.withZoneOrDay(text).toEpochSecond(), 0, SECOND_MAX));
     } catch (DateTimeException e) {
       throw invalid(name, "must be Unix seconds, or a date like Thu, 31 Jan 2030 10:00:00 GMT", e);
     }

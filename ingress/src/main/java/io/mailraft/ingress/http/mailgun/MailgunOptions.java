@@ -1,11 +1,13 @@
 package io.mailraft.ingress.http.mailgun;
 
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.Dates;
 import io.mailraft.ingress.http.submission.OptionsBuilder;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.header.MessageDate;
 import io.mailraft.queue.model.RequestKey;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -61,18 +63,23 @@ final class MailgunOptions {
     }
     switch (name) {
       case "tag" -> options.tag(path, value);
-      case "deliverytime" ->
-          options.sendAt(
-              path,
-              MessageDate.instant(value.replace(" UTC", " GMT"))
-                  .orElseThrow(() ->
-                      InputException.field(
-                          path, "must be a date such as Sat, 31 Jan 2026 12:00:00 +0000")));
+      case "deliverytime" -> options.sendAt(path, time(path, value));
       case "testmode" -> isTest |= flag(path, value);
       case "dkim" -> require(path, flag(path, value), "the owner of the domain decides about DKIM");
       case "require-tls", "skip-verification" ->
           require(path, !flag(path, value), "the operator decides about TLS to receivers");
       default -> throw InputException.field(path, "is not supported");
+    }
+  }
+
+  private static Instant time(String path, String value) throws InputException {
+    try {
+      return Dates.withZone(value).toInstant();
+    } catch (DateTimeException e) {
+      InputException invalid =
+          InputException.field(path, "must be a date such as Sat, 31 Jan 2026 12:00:00 +0000");
+      invalid.initCause(e);
+      throw invalid;
     }
   }
 

@@ -9,6 +9,7 @@ import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.Role;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
@@ -128,8 +129,8 @@ public final class KeyEndpoints {
   private static long millis(String text) {
     try {
       // The value 0 would mean that the key never expires.
-      return Math.max(1, Instant.parse(text).toEpochMilli());
-    } catch (DateTimeException | ArithmeticException e) {
+      return Math.max(1, Dates.withZoneOrDay(text).toInstant().toEpochMilli());
+    } catch (DateTimeException e) {
       throw new IllegalArgumentException("is not a time such as 2030-01-31T08:00:00Z", e);
     }
   }

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.v1;
 
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
@@ -8,7 +9,6 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -119,9 +119,9 @@ public final class QueryParameters {
       return missing;
     }
     try {
-      Instant time = OffsetDateTime.parse(text).toInstant();
+      Instant time = Dates.withZoneOrDay(text).toInstant();
       return Math.clamp(time.toEpochMilli(), 0, MessageQuery.MILLIS_END);
-    } catch (DateTimeException | ArithmeticException e) {
+    } catch (DateTimeException e) {
       throw invalid(name, "must be a time such as " + name + "=2026-01-31T10:00:00Z", e);
     }
   }

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.http.v1;
 
+import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.Durations;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.IncomingMessage;
@@ -8,10 +9,9 @@ import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 
 /**
- * Reader of a time in the future, {@code sendAt} or {@code deliverBy}: a time (RFC 3339), or a
+ * Reader of a time in the future, {@code sendAt} or {@code deliverBy}: a time with its zone, or a
  * duration from now such as {@code 10m}, which does not depend on the client's clock.
  */
 public final class SendAt {
@@ -32,7 +32,7 @@ public final class SendAt {
       delay =
           Durations.isDuration(text)
               ? Durations.parse(text)
-              : Duration.between(now, OffsetDateTime.parse(text).toInstant());
+              : Duration.between(now, Dates.withZone(text).toInstant());
     } catch (DateTimeException e) {
       InputException invalid =
           reader.invalid(

@@ -8,6 +8,7 @@ import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.suppression.InvalidCsvException;
 import io.mailraft.api.suppression.SuppressionCsvReader;
 import io.mailraft.api.suppression.SuppressionCsvWriter;
+import io.mailraft.config.value.Dates;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
@@ -189,7 +190,7 @@ final class SuppressionEndpoints {
 
   private static long millis(JsonReader reader, String text) throws InputException {
     try {
-      return SuppressionCsvReader.millis(text);
+      return Dates.exportedMillis(text);
     } catch (DateTimeException e) {
       InputException invalid = reader.invalid("is not a time such as 2026-01-31T08:00:00Z");
       invalid.initCause(e);
@@ -261,7 +262,7 @@ final class SuppressionEndpoints {
     Optional<String> until = parameters.text("until");
     if (until.isPresent()) {
       try {
-        defaults.setUntilMillis(SuppressionCsvReader.millis(until.get()));
+        defaults.setUntilMillis(Dates.exportedMillis(until.get()));
       } catch (DateTimeException e) {
         throw QueryParameters.invalid("until", "must be a time such as 2026-01-31T08:00:00Z", e);
       }
@@ -311,7 +312,9 @@ final class SuppressionEndpoints {
     exchange.hold(BATCH_HEAP_BYTES);
     try (SuppressionCsvReader csv =
         new SuppressionCsvReader(
-            new InputStreamReader(exchange.body(), StandardCharsets.UTF_8), defaults)) {
+            new InputStreamReader(exchange.body(), StandardCharsets.UTF_8),
+            defaults,
+            Dates::exportedMillis)) {
       List<SuppressionCsvReader.Line> lines = csv.next(BATCH);
       while (!lines.isEmpty()) {
         result.apply(exchange, lines);
