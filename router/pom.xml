@@ -17,10 +17,6 @@
       <artifactId>mailraft-config</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.google.re2j</groupId>
-      <artifactId>re2j</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-harness</artifactId>
       <scope>test</scope>

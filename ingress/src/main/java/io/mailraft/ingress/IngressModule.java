@@ -3,6 +3,7 @@ package io.mailraft.ingress;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.smtp.RecipientDomains;
@@ -16,7 +17,6 @@ import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.queue.submit.MessageSubmission;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.runtime.task.PeriodicTasks;
@@ -89,7 +89,7 @@ public final class IngressModule {
             refused::add);
     this.api = new HttpApi(context, policy, path, audit);
     for (SmtpConfig listener : config.smtp()) {
-      add(listener, path, EmailAddresses::domainOf, access.security(listener.tls()));
+      add(listener, path, MailDomain::ofAddress, access.security(listener.tls()));
     }
   }
 

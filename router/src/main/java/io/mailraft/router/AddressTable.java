@@ -1,5 +1,6 @@
 package io.mailraft.router;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.zone.AddressKey;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +23,7 @@ final class AddressTable {
   Optional<Match> findSender(String sender) {
     return sender.isEmpty() || zones.isEmpty()
         ? get(AddressKey.NULL_SENDER)
-        : EmailAddresses.domainOf(sender).flatMap(domain -> find(sender, domain));
+        : MailDomain.ofAddress(sender).flatMap(domain -> find(sender, domain));
   }
 
   /** Returns the entry for an address with its canonical domain. */

@@ -8,7 +8,7 @@ public interface MessageRouter {
    * Returns the zone for one recipient.
    *
    * @param address address of the recipient; empty if only its domain is known
-   * @param domain domain of the recipient, in the form of {@link EmailAddresses#domainOf}
+   * @param domain domain of the recipient, in the form of {@link MailDomain#domainOf}
    */
   ZoneDecision decide(String address, String domain);
 

@@ -34,7 +34,7 @@ public interface RoutingHeaders {
 
   /**
    * Returns the domain of the first mailbox of the From field, in the form of {@link
-   * EmailAddresses#domainOf}.
+   * MailDomain#domainOf}.
    */
   Optional<String> fromDomain();
 

@@ -1,5 +1,6 @@
 package io.mailraft.router;
 
+import io.mailraft.config.address.MailDomain;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -34,6 +35,6 @@ public record RoutingInput(
 
   /** Returns the domain of the From field, or of the reverse path if there is no From field. */
   public Optional<String> senderDomain() {
-    return headers.fromDomain().or(() -> EmailAddresses.domainOf(sender));
+    return headers.fromDomain().or(() -> MailDomain.ofAddress(sender));
   }
 }

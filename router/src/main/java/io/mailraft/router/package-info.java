@@ -5,15 +5,14 @@
  *
  * {@link io.mailraft.router.Router} maps a message's header section, envelope sender, client
  * address and recipient to a {@link io.mailraft.router.ZoneDecision}: the zone, the rule that
- * matched, and the zones that were skipped. {@link io.mailraft.router.EmailAddresses} returns the
- * canonical form of a recipient's domain, under which its mail is queued.
+ * matched, and the zones that were skipped.
  *
  * <h2>Invariants</h2>
  *
  * Every recipient gets an existing zone. This package does no I/O, reads no clock and keeps no
  * state, so a result depends on the arguments only. The most specific entry wins, independent of
  * its position in the document. If two headers match, the zone that comes first in the document
- * wins. {@code EmailAddresses.domain} is idempotent.
+ * wins.
  *
  * <h2>Threads</h2>
  *
@@ -22,8 +21,7 @@
  *
  * <h2>Failure</h2>
  *
- * No input causes an exception. If a text is not a valid domain, the result is empty and the caller
- * refuses the address.
+ * No input causes an exception.
  *
  * <h2>Security</h2>
  *
@@ -35,9 +33,7 @@
  *
  * <h2>Known limits</h2>
  *
- * Labels with joiners or other characters that need the contextual rules of RFC 5892 are refused.
- * The Bidi rule (RFC 5893) is not checked. A label that is already an A-label is not decoded. Only
- * the first field of a name is compared, and only as a whole.
+ * Only the first field of a name is compared, and only as a whole.
  */
 @NullMarked
 package io.mailraft.router;

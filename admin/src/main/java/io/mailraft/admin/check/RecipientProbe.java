@@ -5,12 +5,12 @@ import io.mailraft.admin.check.DeliveryProbes.Target;
 import io.mailraft.admin.check.dns.DnsFailureException;
 import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import io.mailraft.admin.check.dns.ResolverLookups;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.queue.QueueClaims;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
@@ -84,7 +84,7 @@ public final class RecipientProbe {
   public Result run(String recipient, String sender, String zone, Duration timeout)
       throws InterruptedException {
     String domain =
-        EmailAddresses.domainOf(recipient)
+        MailDomain.ofAddress(recipient)
             .filter(found -> recipient.indexOf('@') > 0)
             .orElseThrow(() ->
                 new IllegalArgumentException(

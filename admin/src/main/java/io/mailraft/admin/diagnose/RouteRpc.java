@@ -6,6 +6,7 @@ import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.RouteResponse;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.MimeLimits;
@@ -13,7 +14,6 @@ import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.MessageRouter;
 import io.mailraft.router.Router;
 import io.mailraft.router.RoutingInput;
@@ -184,7 +184,7 @@ public final class RouteRpc {
   }
 
   private static String domain(String recipient) {
-    return EmailAddresses.domainOf(recipient)
+    return MailDomain.ofAddress(recipient)
         .orElseThrow(() ->
             new IllegalArgumentException(
                 quoted(recipient) + " is not a recipient address such as user@example.com"));

@@ -7,6 +7,8 @@ import io.mailraft.api.admin.RewrittenRecipient;
 import io.mailraft.api.admin.TestRewritingRequest;
 import io.mailraft.api.admin.TestRewritingResponse;
 import io.mailraft.api.log.Recipient;
+import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.document.CurrentSettings;
@@ -20,7 +22,6 @@ import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
@@ -29,7 +30,6 @@ import io.mailraft.policy.rewriting.AddressTrial;
 import io.mailraft.policy.rewriting.RewrittenMessage;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
@@ -127,7 +127,7 @@ public final class RewritingRpc {
       recipients.add(
           new RecipientAddress(
               recipient,
-              EmailAddresses.domainOf(recipient)
+              MailDomain.ofAddress(recipient)
                   .orElseThrow(() ->
                       new IllegalArgumentException(
                           "'" + recipient + "' is not an address like ann@example.com"))));

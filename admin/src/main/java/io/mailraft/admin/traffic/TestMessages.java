@@ -2,6 +2,8 @@ package io.mailraft.admin.traffic;
 
 import io.mailraft.api.admin.SendTestMessageRequest;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
@@ -12,7 +14,6 @@ import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.ingress.submission.SubmissionRules;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
@@ -20,7 +21,6 @@ import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.submit.MessageSubmission;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
@@ -133,7 +133,7 @@ public final class TestMessages {
       HookDecision decision =
           client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);
       RecipientAddress recipient =
-          new RecipientAddress(to.address(), EmailAddresses.domainOf(to.address()).orElseThrow())
+          new RecipientAddress(to.address(), MailDomain.ofAddress(to.address()).orElseThrow())
               .with(chain.recipient(client.forHooks(LISTENER), from.address(), to.address()));
       message.write(content, 0, content.length);
       message.end();
@@ -149,7 +149,7 @@ public final class TestMessages {
   private static SmtpPath address(String field, String text) {
     return SmtpPath.parse(text, 0)
         .filter(path -> path.hasDomain() && path.end() == text.length())
-        .filter(path -> EmailAddresses.domainOf(path.address()).isPresent())
+        .filter(path -> MailDomain.ofAddress(path.address()).isPresent())
         .orElseThrow(() ->
             new IllegalArgumentException(
                 field + ": '" + text + "' is not an address such as ada@example.net"));

@@ -1,9 +1,9 @@
 package io.mailraft.config.document;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.HttpUrls;
-import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.yaml.YamlSection;
 import java.net.URI;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.mailraft.config.document;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.feedback.DeliveryLogSettings;
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.config.feedback.ReportSettings;
@@ -16,7 +17,6 @@ import io.mailraft.config.receiver.ReplyRuleReader;
 import io.mailraft.config.rewriting.RewritingReader;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.EnumNames;
-import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.yaml.YamlSection;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneReader;

@@ -1,9 +1,9 @@
 package io.mailraft.config.feedback;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
-import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.yaml.YamlSection;
 import io.mailraft.config.zone.ZoneConfig;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.mailraft.config.node;
 
 import com.google.re2j.Pattern;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.EnumNames;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.value.PublicAddress;
 import io.mailraft.config.yaml.YamlSection;
 import java.time.Duration;

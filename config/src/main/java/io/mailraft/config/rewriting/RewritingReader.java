@@ -1,12 +1,12 @@
 package io.mailraft.config.rewriting;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.hook.WebhookReader;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.rewriting.AddressRule.Place;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.value.EnumNames;
-import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.value.SecretNames;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.config.yaml.YamlSection;

@@ -1,9 +1,9 @@
 package io.mailraft.config.zone;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.receiver.ReceiverReader;
 import io.mailraft.config.value.HostNames;
-import io.mailraft.config.value.MailAddress;
 import io.mailraft.config.value.Rate;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.config.yaml.YamlSection;

@@ -1,10 +1,10 @@
 package io.mailraft.delivery.reply;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.reply.Classification.Scope;
 import io.mailraft.mail.smtp.ReplyContext;
-import io.mailraft.router.EmailAddresses;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -139,7 +139,7 @@ final class RefusalSubject {
 
   private boolean namesSenderDomain() {
     return context.senders().stream()
-        .flatMap(sender -> EmailAddresses.domainOf(sender).stream())
+        .flatMap(sender -> MailDomain.ofAddress(sender).stream())
         .filter(domain -> !context.source().contains(domain))
         .anyMatch(text::namesHost);
   }

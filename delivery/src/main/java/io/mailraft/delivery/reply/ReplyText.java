@@ -4,10 +4,10 @@ import static io.mailraft.delivery.reply.MarkedText.isDigit;
 import static io.mailraft.delivery.reply.MarkedText.isLetter;
 import static io.mailraft.delivery.reply.MarkedText.isLetterOrDigit;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.SmtpReply;
-import io.mailraft.router.EmailAddresses;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.BitSet;
@@ -63,7 +63,7 @@ final class ReplyText {
         Stream.concat(context.recipients().stream(), context.senders().stream()).toList()) {
       envelope.markName(localPart(address), Placeholder.ADDRESS);
       known.add(address.substring(address.lastIndexOf('@') + 1));
-      EmailAddresses.domainOf(address).ifPresent(known::add);
+      MailDomain.ofAddress(address).ifPresent(known::add);
     }
     forms.markAddresses();
     context.ids().forEach(id -> envelope.markName(id, Placeholder.ID));

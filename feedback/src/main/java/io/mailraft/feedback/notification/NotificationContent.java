@@ -5,6 +5,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.submission.InvalidContentException;
 import io.mailraft.mail.mime.SevenBitConverter;
@@ -12,7 +13,6 @@ import io.mailraft.policy.hook.HookException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.MessageContent;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.task.ComputePool;
 import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeUtility;
@@ -159,7 +159,7 @@ final class NotificationContent {
     int domain = sender.lastIndexOf('@') + 1;
     return isAscii(sender.substring(domain))
         ? sender
-        : sender.substring(0, domain) + EmailAddresses.domainOf(sender).orElseThrow();
+        : sender.substring(0, domain) + MailDomain.ofAddress(sender).orElseThrow();
   }
 
   private static String mailbox(NotificationIdentity identity) {

@@ -4,6 +4,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationKind;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.node.LogConfig;
 import io.mailraft.config.node.MessageLimits;
@@ -34,7 +35,6 @@ import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.OpenNotification;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.queue.submit.Notifications;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.runtime.task.PeriodicTasks;
@@ -197,7 +197,7 @@ public final class NotificationSender implements AutoCloseable {
   private void send(OpenNotification notification, MessageId id, StoredMessage original)
       throws QueueException, InvalidContentException, HookException {
     Envelope envelope = original.getEnvelope();
-    Optional<String> domain = EmailAddresses.domainOf(envelope.getSender());
+    Optional<String> domain = MailDomain.ofAddress(envelope.getSender());
     if (domain.isEmpty() || rights.hasLostDomain(envelope)) {
       LOG.info("sender cannot get a notification message={} from={}", id, envelope.getSender());
       notifications.close(notification);
@@ -321,7 +321,7 @@ public final class NotificationSender implements AutoCloseable {
     if (forwarded || permission.foreignFrom() || permission.right() == Right.NEVER) {
       return Optional.of("the notification is about forwarded mail, or mail that is never signed");
     }
-    String own = EmailAddresses.domainOf(identity.address()).orElse("");
+    String own = MailDomain.ofAddress(identity.address()).orElse("");
     return original.getReturned().equals("FULL")
             && !rights.hasRight(permission, MessageOwner.of(original).orElse(""), own)
         ? Optional.of("the notification returns the body of a sender who does not own " + own)

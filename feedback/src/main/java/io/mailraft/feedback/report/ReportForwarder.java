@@ -3,6 +3,7 @@ package io.mailraft.feedback.report;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Signing;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.ingress.submission.SigningDecision;
 import io.mailraft.ingress.submission.ZoneChooser;
@@ -14,7 +15,6 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.queue.submit.Upload;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.runtime.limit.LogThrottle;
@@ -174,7 +174,7 @@ final class ReportForwarder {
 
   private Recipient recipient(String address) throws QueueException {
     String domain =
-        EmailAddresses.domainOf(address)
+        MailDomain.ofAddress(address)
             .orElseThrow(
                 () -> new QueueException(Reason.INVALID, "cannot forward a report to " + address));
     String zone =

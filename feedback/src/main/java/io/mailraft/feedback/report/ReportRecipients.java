@@ -1,11 +1,11 @@
 package io.mailraft.feedback.report;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.smtp.RecipientDomains;
 import io.mailraft.policy.srs.ForgeryLimiter;
 import io.mailraft.policy.srs.SrsSenders;
-import io.mailraft.router.EmailAddresses;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.Set;
@@ -55,7 +55,7 @@ public final class ReportRecipients implements RecipientDomains {
 
   @Override
   public Optional<String> domainOf(String recipient) {
-    return EmailAddresses.domainOf(recipient);
+    return MailDomain.ofAddress(recipient);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
@@ -21,7 +22,6 @@ import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageSummary;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.ReplyCategories;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.flow.AccountIds;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -135,7 +135,7 @@ public final class ReportRecorder {
             .setAccount(AccountIds.name(token.account()))
             .setAccountId(token.owned() ? token.account() : "")
             .setRecipient(token.recipient())
-            .setRecipientDomain(EmailAddresses.domainOf(token.recipient()).orElse(""))
+            .setRecipientDomain(MailDomain.ofAddress(token.recipient()).orElse(""))
             .setDomain(token.senderDomain())
             .setZone(token.zone())
             .setMessage(id)

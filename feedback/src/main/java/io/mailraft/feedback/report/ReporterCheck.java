@@ -1,6 +1,7 @@
 package io.mailraft.feedback.report;
 
 import io.mailraft.api.log.Envelope;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.feedback.ReportSettings;
 import io.mailraft.config.feedback.TrustedReporters;
 import io.mailraft.config.value.Cidr;
@@ -9,7 +10,6 @@ import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.dkim.BodyHashes;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.task.ComputePool;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -47,7 +47,7 @@ public final class ReporterCheck {
     List<String> domains = ComputePool.SHARED.run("report", () -> FromDomain.all(to));
     List<String> own =
         Stream.of(recipient, settings.postmaster())
-            .flatMap(address -> EmailAddresses.domainOf(address).stream())
+            .flatMap(address -> MailDomain.ofAddress(address).stream())
             .toList();
     if (domains.isEmpty()
         || domains.contains(settings.domain())

@@ -1,13 +1,13 @@
 package io.mailraft.ingress.smtp;
 
 import com.google.common.base.CharMatcher;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.ingress.smtp.syntax.MailParameters;
 import io.mailraft.ingress.smtp.syntax.Reply;
 import io.mailraft.ingress.smtp.syntax.Verb;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.SenderCheck;
 import io.mailraft.ingress.submission.SubmissionContext;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;

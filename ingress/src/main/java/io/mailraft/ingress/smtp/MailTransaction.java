@@ -1,9 +1,9 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.ingress.smtp.syntax.MailParameters;
 import io.mailraft.ingress.smtp.syntax.RcptParameters;
 import io.mailraft.ingress.submission.ClientEnvelope;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.runtime.memory.HeapReservation;

@@ -1,11 +1,11 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.smtp.syntax.RcptParameters;
 import io.mailraft.ingress.smtp.syntax.Reply;
 import io.mailraft.ingress.smtp.syntax.Verb;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;

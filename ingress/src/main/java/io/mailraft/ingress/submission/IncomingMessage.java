@@ -5,6 +5,7 @@ import io.mailraft.api.log.BodyForm;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Signing;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.submission.InvalidContentException.Fault;
@@ -23,7 +24,6 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.shard.row.SubjectWords;
 import io.mailraft.queue.submit.Upload;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
@@ -403,7 +403,7 @@ public final class IncomingMessage implements AutoCloseable {
 
   /** Returns whether the zone of a recipient takes the mail of a sender for forwarded mail. */
   private boolean isForwarded(String sender, List<Recipient> recipients) {
-    String domain = EmailAddresses.domainOf(sender).orElse("");
+    String domain = MailDomain.ofAddress(sender).orElse("");
     return !sender.isEmpty()
         && recipients.stream()
             .anyMatch(recipient -> context.rules().forwards(domain, recipient.getZone()));

@@ -1,11 +1,11 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.account.DomainOwners.Ownership;
 import java.util.LinkedHashSet;
 import java.util.Optional;
@@ -30,7 +30,7 @@ public final class SenderCheck {
       throw forbidden("The account does not have the right to send mail");
     }
     if (!sender.isEmpty()) {
-      checkDomain(rights, EmailAddresses.domainOf(sender).orElse(""), "MAIL FROM");
+      checkDomain(rights, MailDomain.ofAddress(sender).orElse(""), "MAIL FROM");
     } else if (!rights.allowsNullSender()) {
       throw forbidden("The account cannot send mail with the null sender");
     }
@@ -67,7 +67,7 @@ public final class SenderCheck {
    * a foreign envelope sender.
    */
   static Optional<String> listDomain(SenderRights rights, String sender) throws QueueException {
-    String domain = EmailAddresses.domainOf(sender).orElse("");
+    String domain = MailDomain.ofAddress(sender).orElse("");
     return rights.limits().policy().foreignFrom() && rights.right(domain).namesDomain()
         ? Optional.of(rights.ownership(domain).map(Ownership::name).orElse(domain))
         : Optional.empty();

@@ -3,6 +3,7 @@ package io.mailraft.ingress.submission;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.Signing;
 import io.mailraft.api.log.SigningRight;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.mail.dkim.SigningPermission;
@@ -11,7 +12,6 @@ import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.policy.hook.RecipientAddress;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.account.DomainOwners.Ownership;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +51,7 @@ public final class SigningDecision {
     String domain =
         headers
             .fromDomain()
-            .or(() -> EmailAddresses.domainOf(sender))
+            .or(() -> MailDomain.ofAddress(sender))
             .filter(found -> !found.startsWith("["))
             .orElse("");
     Set<String> domains = SenderCheck.fromDomains(headers);
@@ -71,7 +71,7 @@ public final class SigningDecision {
         return never("mail to the sender of forwarded mail (SRS) is not signed");
       }
       if (SenderCheck.listDomain(rights, sender).isPresent()) {
-        String own = EmailAddresses.domainOf(sender).orElseThrow();
+        String own = MailDomain.ofAddress(sender).orElseThrow();
         return decision(rights, rights.right(own), own).setForeignFrom(true).build();
       }
       // Some receivers align signatures with these domains.

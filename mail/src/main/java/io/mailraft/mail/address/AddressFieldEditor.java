@@ -1,7 +1,7 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.mail.syntax.FieldTokenizer;
-import io.mailraft.mail.syntax.FieldTokenizer.Kind;
+import io.mailraft.config.address.FieldTokenizer;
+import io.mailraft.config.address.FieldTokenizer.Kind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

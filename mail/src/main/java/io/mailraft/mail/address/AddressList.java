@@ -1,9 +1,9 @@
 package io.mailraft.mail.address;
 
 import com.google.re2j.Pattern;
+import io.mailraft.config.address.FieldTokenizer;
+import io.mailraft.config.address.FieldTokenizer.Kind;
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.syntax.FieldTokenizer;
-import io.mailraft.mail.syntax.FieldTokenizer.Kind;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,9 +5,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.common.base.CharMatcher;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.mail.syntax.FieldTokenizer;
-import io.mailraft.mail.syntax.FieldTokenizer.Kind;
-import io.mailraft.router.EmailAddresses;
+import io.mailraft.config.address.FieldTokenizer;
+import io.mailraft.config.address.FieldTokenizer.Kind;
+import io.mailraft.config.address.MailDomain;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashSet;
@@ -157,7 +157,7 @@ public final class FromDomain {
       // A blank inside makes the domain invalid, because programs disagree on where it ends.
       String domain = text.substring(at + 1, end).strip();
       int last = domain.endsWith(".") ? domain.length() - 1 : domain.length();
-      domains.add(EmailAddresses.domain(domain.substring(0, last)).orElse(""));
+      domains.add(MailDomain.of(domain.substring(0, last)).orElse(""));
     }
     return domains;
   }
@@ -214,7 +214,6 @@ public final class FromDomain {
     int at = mailbox.lastIndexOf("@");
     return at < 0
         ? Optional.empty()
-        : EmailAddresses.domain(mailbox.substring(at + 1))
-            .filter(domain -> !domain.startsWith("["));
+        : MailDomain.of(mailbox.substring(at + 1)).filter(domain -> !domain.startsWith("["));
   }
 }

@@ -1,9 +1,9 @@
 package io.mailraft.mail.address;
 
+import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.mail.InputException;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.mail.syntax.HeaderEncoder;
-import io.mailraft.router.EmailAddresses;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,7 +40,7 @@ public record Mailbox(String name, String address, String domain) implements Nam
     }
     SmtpPath smtpPath = parsed.get();
     String domain =
-        EmailAddresses.domainOf(smtpPath.address())
+        MailDomain.ofAddress(smtpPath.address())
             .orElseThrow(() ->
                 InputException.field(
                     path,

@@ -2,11 +2,11 @@ package io.mailraft.mail.mime;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.config.address.FieldTokenizer;
+import io.mailraft.config.address.FieldTokenizer.Kind;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.header.HeaderFields;
-import io.mailraft.mail.syntax.FieldTokenizer;
-import io.mailraft.mail.syntax.FieldTokenizer.Kind;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
 import java.util.Collections;

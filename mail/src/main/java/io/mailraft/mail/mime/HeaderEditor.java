@@ -2,8 +2,8 @@ package io.mailraft.mail.mime;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.config.address.FieldTokenizer;
 import io.mailraft.mail.header.HeaderFields;
-import io.mailraft.mail.syntax.FieldTokenizer;
 import java.io.ByteArrayOutputStream;
 import java.util.LinkedHashMap;
 import java.util.Objects;

@@ -2,6 +2,7 @@ package io.mailraft.ingress.smtp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
@@ -9,7 +10,6 @@ import io.mailraft.ingress.smtp.socket.ProxyHeader;
 import io.mailraft.ingress.smtp.socket.SmtpChannel;
 import io.mailraft.ingress.submission.SubmissionContext;
 import io.mailraft.ingress.submission.SubmissionPath;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.Authenticator;
@@ -66,7 +66,7 @@ public final class SmtpParsers {
         new ListenerContext(
             config,
             submission,
-            EmailAddresses::domainOf,
+            MailDomain::ofAddress,
             new RecordedEvents(),
             settings.security,
             new RefusalLines("feeder"));

@@ -17,6 +17,8 @@ import io.mailraft.api.Baseline;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.suppression.InvalidCsvException;
+import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.delivery.dkim.DkimSigner;
@@ -49,7 +51,6 @@ import io.mailraft.mail.mime.HeaderEditor;
 import io.mailraft.mail.mime.SevenBitConverter;
 import io.mailraft.mail.mime.UnsendableContentException;
 import io.mailraft.mail.smtp.ReplyContext;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.node.log.LogParsers;
 import io.mailraft.policy.hook.HookException;
@@ -65,7 +66,6 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.query.CursorParsers;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.selection.DeliverySelection;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.security.auth.CredentialParsers;
 import io.mailraft.security.domain.DkimParsers;
 import io.mailraft.security.join.JoinParsers;
@@ -247,8 +247,8 @@ final class ForeignParsers {
             .example("<a@example.com>")
             .special(ADDRESS, "<…@example.com>", "<\"…\"@example.com>", "<a@…>")
             .shapes("<«@a,»@a:a@example.com>", "<a@[IPv6:«1:»]>"),
-        ofText("domain", EmailAddresses::domain)
-            .covers("EmailAddresses DomainName Idna")
+        ofText("domain", MailDomain::of)
+            .covers("MailDomain DomainName Idna")
             .upTo(2_000)
             .example("bücher.example")
             .special(".-é\u3002\ufdfa:", "…", "[IPv6:…]")

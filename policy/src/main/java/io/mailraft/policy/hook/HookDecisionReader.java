@@ -2,7 +2,7 @@ package io.mailraft.policy.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.log.DkimChoice;
-import io.mailraft.mail.smtp.SmtpPath;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;

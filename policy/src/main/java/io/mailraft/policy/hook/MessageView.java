@@ -2,12 +2,12 @@ package io.mailraft.policy.hook;
 
 import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.DkimKey;
+import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.mail.header.EditableHeaders;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.HeaderSection;
 import io.mailraft.plugin.Message;
-import io.mailraft.router.EmailAddresses;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -142,7 +142,7 @@ final class MessageView implements Message {
       String address, String conditions, String original, HookDecision decision) {
     SmtpPath path = parse(address);
     String domain =
-        EmailAddresses.domainOf(path.address())
+        MailDomain.ofAddress(path.address())
             .orElseThrow(
                 () -> new IllegalArgumentException(address + ": the domain cannot receive mail"));
     return new RecipientAddress(path.address(), domain, conditions, original, decision);

@@ -1,5 +1,6 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.plugin.Client;
@@ -11,7 +12,6 @@ import io.mailraft.plugin.RoutingHook;
 import io.mailraft.plugin.SenderHook;
 import io.mailraft.policy.script.Script;
 import io.mailraft.policy.script.ScriptException;
-import io.mailraft.router.EmailAddresses;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -114,7 +114,7 @@ public record ScriptTrial(
       recipients.add(
           new RecipientAddress(
               address,
-              EmailAddresses.domainOf(address)
+              MailDomain.ofAddress(address)
                   .orElseThrow(
                       () -> new IllegalArgumentException(address + " is not an email address"))));
     }

@@ -1,12 +1,12 @@
 package io.mailraft.policy.rewriting;
 
 import com.google.re2j.Pattern;
+import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.rewriting.AddressRule;
 import io.mailraft.config.rewriting.AddressRule.Place;
 import io.mailraft.config.rewriting.RuleCondition;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.mail.smtp.SmtpPath;
-import io.mailraft.router.EmailAddresses;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -98,7 +98,7 @@ final class AddressRules {
           if (!path.hasDomain()) {
             return Optional.of(new Parts(unquoted(path.address()), Optional.empty()));
           }
-          return EmailAddresses.domainOf(path.address())
+          return MailDomain.ofAddress(path.address())
               .map(domain -> new Parts(unquoted(path.localPart()), Optional.of(domain)));
         });
   }

@@ -1,11 +1,11 @@
 package io.mailraft.policy.rewriting;
 
 import com.google.common.base.Suppliers;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.rewriting.RuleCondition;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.mail.address.FromDomain;
 import io.mailraft.plugin.Message;
-import io.mailraft.router.EmailAddresses;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ final class ConditionCheck {
     this.recipientDomains =
         Suppliers.memoize(() ->
             message.recipients().stream()
-                .flatMap(recipient -> EmailAddresses.domainOf(recipient).stream())
+                .flatMap(recipient -> MailDomain.ofAddress(recipient).stream())
                 .collect(Collectors.toSet()));
   }
 
@@ -64,6 +64,6 @@ final class ConditionCheck {
     return message.headers().values("From").stream()
         .findFirst()
         .flatMap(FromDomain::of)
-        .or(() -> EmailAddresses.domainOf(message.sender()));
+        .or(() -> MailDomain.ofAddress(message.sender()));
   }
 }

@@ -1,7 +1,7 @@
 package io.mailraft.policy.scan;
 
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.HeaderSection.Field;
 import io.mailraft.plugin.Message;

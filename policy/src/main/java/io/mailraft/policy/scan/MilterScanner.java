@@ -1,10 +1,10 @@
 package io.mailraft.policy.scan;
 
 import com.google.common.base.Splitter;
+import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.hook.CheckResult;
 import io.mailraft.config.hook.CheckResult.Kind;
 import io.mailraft.config.hook.MilterAddress;
-import io.mailraft.mail.smtp.SmtpPath;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.Decision;

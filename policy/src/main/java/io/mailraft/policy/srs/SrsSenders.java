@@ -1,11 +1,11 @@
 package io.mailraft.policy.srs;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.rewriting.SrsSettings;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.policy.srs.SrsAddress.Reversed;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
@@ -117,7 +117,7 @@ public final class SrsSenders {
     if (srs.isEmpty()) {
       return ORIGINAL;
     }
-    Optional<String> domain = EmailAddresses.domainOf(sender);
+    Optional<String> domain = MailDomain.ofAddress(sender);
     if (domain.isEmpty() || srs.get().isOwn(domain.get())) {
       return ORIGINAL;
     }
@@ -144,7 +144,7 @@ public final class SrsSenders {
     return hasSrsForm(sender)
         || document
             .get()
-            .filter(current -> current.forwards(EmailAddresses.domainOf(sender).orElse(""), zone))
+            .filter(current -> current.forwards(MailDomain.ofAddress(sender).orElse(""), zone))
             .isPresent();
   }
 
@@ -216,8 +216,7 @@ public final class SrsSenders {
   public Recipient reverse(String address) {
     Optional<SrsSettings> srs =
         settings()
-            .filter(
-                current -> EmailAddresses.domainOf(address).equals(Optional.of(current.domain())));
+            .filter(current -> MailDomain.ofAddress(address).equals(Optional.of(current.domain())));
     String local = address.substring(0, Math.max(0, address.lastIndexOf('@')));
     if (srs.isEmpty() || !SrsAddress.isSrs(local)) {
       return OTHER;

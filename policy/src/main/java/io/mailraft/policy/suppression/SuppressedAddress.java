@@ -1,7 +1,7 @@
 package io.mailraft.policy.suppression;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.router.EmailAddresses;
 import java.util.Optional;
 
 /**
@@ -29,7 +29,7 @@ final class SuppressedAddress {
                 .noneMatch(
                     c -> c < ' ' || c == 0x7f || (!quoted && (c == ' ' || c == '<' || c == '>')));
     return valid
-        ? EmailAddresses.domain(text.substring(at + 1))
+        ? MailDomain.of(text.substring(at + 1))
             .filter(domain -> at > 0 || domain.indexOf('.') > 0)
             .map(domain -> at < 0 ? domain : of(text, domain))
         : Optional.empty();

@@ -3,6 +3,7 @@ package io.mailraft.system.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.zone.ZoneConfig;
@@ -12,7 +13,6 @@ import io.mailraft.harness.Prerequisite;
 import io.mailraft.ops.migration.ImportedSettings;
 import io.mailraft.ops.migration.ImportedSettings.Omission;
 import io.mailraft.ops.migration.PostfixImport;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.router.Router;
 import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
@@ -118,7 +118,7 @@ final class PostfixRoutesTest {
             ZoneDecision decision =
                 router
                     .route(new RoutingInput(RoutingHeaders.NONE, sender, Optional.empty(), false))
-                    .decide(recipient, EmailAddresses.domainOf(recipient).orElseThrow());
+                    .decide(recipient, MailDomain.ofAddress(recipient).orElseThrow());
             ZoneConfig zone = document.zones().get(decision.zone());
             String route =
                 (zone.host().isPresent() ? zone.port() : mx.port())

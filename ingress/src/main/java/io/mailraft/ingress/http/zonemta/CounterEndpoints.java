@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
@@ -8,7 +9,6 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
-import io.mailraft.router.EmailAddresses;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -44,7 +44,7 @@ final class CounterEndpoints {
   void domain(HttpCall exchange) throws IOException {
     String parameter = exchange.path("domain");
     String domain =
-        EmailAddresses.domain(parameter)
+        MailDomain.of(parameter)
             .orElseThrow(() ->
                 new InputException(
                     Fault.INVALID_PARAMETER,

@@ -1,4 +1,4 @@
-package io.mailraft.router;
+package io.mailraft.config.address;
 
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.AsciiCase;
@@ -12,14 +12,14 @@ import java.util.Optional;
  * <p>Domains are returned in the canonical form of {@link DomainName}, so that each one is queued,
  * counted and throttled under a single name. An address literal keeps its brackets.
  */
-public final class EmailAddresses {
+public final class MailDomain {
   private static final int LITERAL_CHARS_MAX = 60;
   private static final String IPV6_TAG = "ipv6:";
   private static final Pattern IPV4 =
       Pattern.compile("(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}");
   private static final Pattern IPV6 = Pattern.compile("[0-9a-f:.]*:[0-9a-f:.]*");
 
-  private EmailAddresses() {}
+  private MailDomain() {}
 
   /**
    * Returns the domain of an address.
@@ -27,13 +27,13 @@ public final class EmailAddresses {
    * @param address without angle brackets; a quoted local part may contain an {@code @}
    * @return empty if the address has no valid domain
    */
-  public static Optional<String> domainOf(String address) {
+  public static Optional<String> ofAddress(String address) {
     int at = address.lastIndexOf('@');
-    return at < 1 ? Optional.empty() : domain(address.substring(at + 1));
+    return at < 1 ? Optional.empty() : of(address.substring(at + 1));
   }
 
   /** Returns the canonical form of a domain or an address literal; empty if the text is neither. */
-  public static Optional<String> domain(String text) {
+  public static Optional<String> of(String text) {
     return text.startsWith("[") ? literal(text) : DomainName.of(text);
   }
 

@@ -1,4 +1,4 @@
-package io.mailraft.mail.syntax;
+package io.mailraft.config.address;
 
 import io.mailraft.config.value.TextForm;
 import java.util.BitSet;

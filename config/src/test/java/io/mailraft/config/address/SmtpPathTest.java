@@ -1,4 +1,4 @@
-package io.mailraft.mail.smtp;
+package io.mailraft.config.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.mailraft.router;
+package io.mailraft.config.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class EmailAddressesTest {
+final class MailDomainTest {
 
   @ParameterizedTest
   @CsvSource({
@@ -33,7 +33,7 @@ final class EmailAddressesTest {
     "user@[IPv6:::ffff:192.0.2.1], [192.0.2.1]"
   })
   void anAddressHasTheDomainAfterItsLastAtSign(String address, String domain) {
-    assertThat(EmailAddresses.domainOf(address)).contains(domain);
+    assertThat(MailDomain.ofAddress(address)).contains(domain);
   }
 
   @ParameterizedTest
@@ -58,7 +58,7 @@ final class EmailAddressesTest {
     "\u0939\u093f\u0928\u094d\u0926\u0940.example, xn--j2bd4cyah0f.example"
   })
   void anInternationalDomainBecomesItsALabels(String domain, String ascii) {
-    assertThat(EmailAddresses.domain(domain)).contains(ascii);
+    assertThat(MailDomain.of(domain)).contains(ascii);
   }
 
   @ParameterizedTest
@@ -98,18 +98,18 @@ final class EmailAddressesTest {
         "user@\u2603.example"
       })
   void what_no_name_server_could_know_is_no_domain(String address) {
-    assertThat(EmailAddresses.domainOf(address)).isEmpty();
+    assertThat(MailDomain.ofAddress(address)).isEmpty();
   }
 
   @Test
   void labels_and_domains_have_their_limits() {
     String label = "a".repeat(63);
-    assertThat(EmailAddresses.domain(label + ".example")).isPresent();
-    assertThat(EmailAddresses.domain(label + "a.example")).isEmpty();
+    assertThat(MailDomain.of(label + ".example")).isPresent();
+    assertThat(MailDomain.of(label + "a.example")).isEmpty();
     String longest = String.join(".", label, label, label, "a".repeat(61));
-    assertThat(EmailAddresses.domain(longest)).contains(longest);
-    assertThat(EmailAddresses.domain(longest + "a")).isEmpty();
-    assertThat(EmailAddresses.domain("\u00fc".repeat(200))).isEmpty();
+    assertThat(MailDomain.of(longest)).contains(longest);
+    assertThat(MailDomain.of(longest + "a")).isEmpty();
+    assertThat(MailDomain.of("\u00fc".repeat(200))).isEmpty();
   }
 
   @Test
@@ -125,9 +125,9 @@ final class EmailAddressesTest {
       }
       String plain = text.toString();
       // An upper-case letter forces the full conversion.
-      assertThat(EmailAddresses.domain(plain))
+      assertThat(MailDomain.of(plain))
           .as("seed %s for %s", seed, plain)
-          .isEqualTo(EmailAddresses.domain("A." + plain).map(domain -> domain.substring(2)));
+          .isEqualTo(MailDomain.of("A." + plain).map(domain -> domain.substring(2)));
     }
   }
 
@@ -145,7 +145,7 @@ final class EmailAddressesTest {
       // The library checks the Bidi rule and this code does not. Without the two right-to-left
       // letters the rule does not apply.
       String text = label.toString().replaceAll("[\u05d0\u0639]", "");
-      assertThat(EmailAddresses.domain(text))
+      assertThat(MailDomain.of(text))
           .as("seed %s, round %s", seed, round)
           .contains(IDN.toASCII(text));
     }
@@ -195,14 +195,12 @@ final class EmailAddressesTest {
         }
       }
       String text = address.toString();
-      Optional<String> domain = EmailAddresses.domainOf(text);
+      Optional<String> domain = MailDomain.ofAddress(text);
       domain.ifPresent(spelled -> {
         assertThat(spelled)
             .as("seed %s for %s", seed, text)
             .matches("[a-z0-9._-]+|\\[[IPv6a-f0-9:.]+]");
-        assertThat(EmailAddresses.domain(spelled))
-            .as("seed %s for %s", seed, text)
-            .contains(spelled);
+        assertThat(MailDomain.of(spelled)).as("seed %s for %s", seed, text).contains(spelled);
       });
     }
   }

@@ -1,6 +1,8 @@
-package io.mailraft.config.value;
+package io.mailraft.config.address;
 
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.value.HostNames;
+import io.mailraft.config.value.TextForm;
 
 /** Parser of mail addresses in settings. */
 public final class MailAddress {

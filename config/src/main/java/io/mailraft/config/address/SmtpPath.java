@@ -1,7 +1,6 @@
-package io.mailraft.mail.smtp;
+package io.mailraft.config.address;
 
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.mail.syntax.FieldTokenizer;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
