@@ -41,6 +41,7 @@ import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountStore;
@@ -153,8 +154,9 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
       }
       if (domain.keys().isEmpty()) {
         notices.add(
-            "%s has no DKIM key yet. To get one, and all DNS records: mailraft domain add %1$s"
-                .formatted(each));
+            each
+                + " has no DKIM key yet. To get one, and all DNS records: "
+                + ShellCommand.of("mailraft domain add %s", each));
       }
     }
     return withDomains(account).toBuilder().addAllNotices(notices).build();
@@ -185,9 +187,8 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
       throw new IllegalArgumentException(
           "the name "
               + name
-              + " is suspended; choose another one, or cancel its mail and run \"mailraft resume --account "
-              + name
-              + "\"");
+              + " is suspended; choose another one, or cancel its mail and run "
+              + ShellCommand.inQuotes("mailraft resume --account %s", name));
     }
   }
 
@@ -234,14 +235,16 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
     }
     return domain.owners().size() > 1
         ? "The domain " + domain.name() + " stays with its other owners."
-        : "The domain %s is closed: no account can use it. To delete its DKIM keys: mailraft domain remove %1$s"
-            .formatted(domain.name());
+        : "The domain "
+            + domain.name()
+            + " is closed: no account can use it. To delete its DKIM keys: "
+            + ShellCommand.of("mailraft domain remove %s", domain.name());
   }
 
   /** Holds the open mail of a removed account, and returns a notice. */
   private String holdMail(String id) {
     String exact = AccountIds.exact(id);
-    String options = " --account '" + exact + "' --reason removed";
+
     // Other nodes accept its mail until they know of the removal.
     queue.changes().awaitAllNodes();
     try {
@@ -256,13 +259,13 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
                       .setReason("the account was removed")
                       .setRun(true)
                       .build());
-      return "Its open mail, if any, is held. If you release it, it gets no signature of the account's domains, and fails if they have a new owner. To delete it: mailraft message cancel"
-          + options;
+      return "Its open mail, if any, is held. If you release it, it gets no signature of the account's domains, and fails if they have a new owner. To delete it: "
+          + ShellCommand.of("mailraft message cancel --account %s --reason removed", exact);
     } catch (QueueException e) {
       return "Its open mail is not held ("
           + e.getMessage()
-          + "), and leaves without a signature of its domains. To hold it: mailraft message hold"
-          + options;
+          + "), and leaves without a signature of its domains. To hold it: "
+          + ShellCommand.of("mailraft message hold --account %s --reason removed", exact);
     }
   }
 

@@ -12,6 +12,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -90,7 +91,8 @@ final class DrainProgress {
     if (answer == null) {
       if (queue.members().member(node).filter(DrainProgress::isJoining).isPresent()) {
         return Optional.of(
-            " has not completed its join: start it, or run \"mailraft node remove " + node + "\"");
+            " has not completed its join: start it, or run "
+                + ShellCommand.inQuotes("mailraft node remove %s", node));
       }
       // A node with a sick disk runs, but gives up its lease.
       List<String> causes =

@@ -2,6 +2,7 @@ package io.mailraft.node;
 
 import io.mailraft.queue.recovery.StoppedQueue;
 import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;
@@ -25,8 +26,8 @@ final class DataDirectory {
     PrivateFiles.createDirectories(directory);
     if (PrivateFiles.isOpenToOthers(directory)) {
       LOG.warn(
-          "data directory is accessible to other users: run \"chmod 700 {}\"",
-          directory.toAbsolutePath());
+          "data directory is accessible to other users: run {}",
+          ShellCommand.inQuotes("chmod 700 %s", directory.toAbsolutePath()));
     }
   }
 }

@@ -56,8 +56,7 @@ final class FailureText {
     Collection<String> nodes = nodes(config);
     if (nodes.size() > 1) {
       return "check the disk; "
-          + StorageRegistration.repairAdvice(
-              config.node().id(), nodes, configFile.map(file -> " -c " + file).orElse(""));
+          + StorageRegistration.repairAdvice(config.node().id(), nodes, configFile);
     }
     Path data = config.node().dataDir();
     return "there is no other copy of this mail: check the disk and restore "

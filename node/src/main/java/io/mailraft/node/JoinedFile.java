@@ -4,6 +4,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.queue.recovery.StoppedQueue;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,10 +116,15 @@ final class JoinedFile {
         """
         this machine is node %s of a cluster, but %s does not have the data of this node
         - If the data directory is on another disk, mount it.
-        - If the data is lost, run "mailraft node token" on another node, and here "mailraft node join --replace %s".
-        - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then run "mailraft node token" there, and here "mailraft node join --name %s".
+        - If the data is lost, run "mailraft node token" on another node, and here %s.
+        - If the other nodes are no majority, as in a cluster of two, first continue with one of them: "mailraft node recover". Then run "mailraft node token" there, and here %s.
         - To start a new cluster, as for a restore, or if you have removed cluster.tls from a single node, delete %s.\
         """
-            .formatted(node, data.toAbsolutePath(), node, node, file.get()));
+            .formatted(
+                node,
+                data.toAbsolutePath(),
+                ShellCommand.inQuotes("mailraft node join --replace %s", node),
+                ShellCommand.inQuotes("mailraft node join --name %s", node),
+                file.get()));
   }
 }

@@ -5,6 +5,7 @@ import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Suggestion;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -150,8 +151,8 @@ abstract class LocalCommand {
               }
               // The script replaces -d by -c, and changes to the directory.
               return current.equals(settings.getParent())
-                  ? "mailraft start -d " + current
-                  : "mailraft start -c " + settings;
+                  ? ShellCommand.of("mailraft start -d %s", current)
+                  : ShellCommand.of("mailraft start -c %s", settings);
             })
         .orElse("mailraft start");
   }

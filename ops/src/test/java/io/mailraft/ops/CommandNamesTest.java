@@ -3,6 +3,7 @@ package io.mailraft.ops;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.nio.file.FileVisitResult;
@@ -15,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -69,6 +72,8 @@ class CommandNamesTest {
 
   /** Comments mention commands in sentences, without quotes. */
   private static final Pattern COMMENT = Pattern.compile("^ *(#|//|/?[*]).*", Pattern.MULTILINE);
+
+  private static final Set<String> TEST_MODULES = Set.of("harness", "testkit", "torture");
 
   private static CommandLine commands;
 
@@ -204,6 +209,49 @@ class CommandNamesTest {
     }
     assertThat(problems).as("Correct the text, or add it to NO_COMMAND").isEmpty();
     assertThat(checked).isGreaterThan(500);
+  }
+
+  /** Returns the commands in Java code that get a value without {@link ShellCommand}. */
+  private static List<String> unquoted(String code) {
+    String text = JOINED_LITERALS.matcher(COMMENT.matcher(code).replaceAll("")).replaceAll("");
+    Matcher commandWithValue =
+        Pattern.compile(
+                "(ShellCommand[.]\\w+[(]\\s*\")?(?<![\\w/.-])(?:mailraft (?:%s)|%s)\\b%s"
+                    .formatted(
+                        String.join("|", commands.getSubcommands().keySet()),
+                        "(?:chmod|chown|openssl|systemctl|journalctl|useradd|swaks|curl)(?= )",
+                        "[^\"\\\\\n;:,]*?(?:%(?:\\d[$])?s|[{][}]|(?<![.])\"\\s*[+])"))
+            .matcher(text);
+    return commandWithValue
+        .results()
+        .filter(found -> found.group(1) == null)
+        .map(MatchResult::group)
+        .filter(found -> !NO_COMMAND.matcher(found.replace("mailraft ", "")).lookingAt())
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\"see \\\"mailraft trace \" + host + \"\\\"\"",
+        "\"mailraft probe postmaster@\"\n + domain",
+        "\"mailraft message\" + \" hold --zone %1$s\".formatted(zone)",
+        "LOG.warn(\"run chmod 700 {}\", directory)"
+      })
+  void a_value_that_is_joined_to_a_command_is_noticed(String code) {
+    assertThat(unquoted(code)).hasSize(1);
+  }
+
+  @Test
+  void all_values_in_proposed_commands_are_quoted() throws IOException {
+    List<String> problems = new ArrayList<>();
+    for (Path file : textFiles()) {
+      Path name = ROOT.relativize(file);
+      if (name.toString().endsWith(".java") && !TEST_MODULES.contains(name.getName(0).toString())) {
+        unquoted(Files.readString(file)).forEach(found -> problems.add(name + ": " + found));
+      }
+    }
+    assertThat(problems).as("Use ShellCommand.of or ShellCommand.inQuotes").isEmpty();
   }
 
   /** Returns the pages, scripts and sources of the repository, without tests. */

@@ -7,6 +7,7 @@ import io.mailraft.admin.check.dns.TxtRecord;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
 import io.mailraft.delivery.dkim.SigningKey;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class DkimCheck {
                           + domain
                           + " is not signed: there is no key, or its zones have dkim: false",
                       "Gmail, Yahoo and Microsoft reject the mail of bulk senders.")
-                  .remedy("mailraft domain add " + domain)),
+                  .remedy(ShellCommand.of("mailraft domain add %s", domain))),
           Set.of());
     }
     List<Finding> findings = new ArrayList<>();

@@ -34,6 +34,7 @@ import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.shard.IncidentTable;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -161,9 +162,9 @@ public final class WhyRpc {
           reason(
               "",
               "poison",
-              "see the log of that node; \"mailraft message release "
-                  + row.id()
-                  + "\" tries the message again"));
+              "see the log of that node; "
+                  + ShellCommand.inQuotes("mailraft message release %s", row.id())
+                  + " tries the message again"));
     }
     if (incidents.getCount() == 0
         || (state != DeliveryState.QUEUED && state != DeliveryState.DELIVERY_DEFERRED)) {

@@ -13,6 +13,7 @@ import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.Account;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -74,8 +75,11 @@ final class ChangeSafety {
     return names.entrySet().stream()
         .filter(reference -> !exists.test(reference.getValue()))
         .map(reference ->
-            "%s: there is no secret '%s'; store it first: mailraft secret set %s"
-                .formatted(reference.getKey(), reference.getValue(), reference.getValue()))
+            "%s: there is no secret '%s'; store it first: %s"
+                .formatted(
+                    reference.getKey(),
+                    reference.getValue(),
+                    ShellCommand.of("mailraft secret set %s", reference.getValue())))
         .toList();
   }
 

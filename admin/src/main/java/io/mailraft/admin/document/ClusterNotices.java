@@ -8,6 +8,7 @@ import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.traffic.TrafficHistory.Minute;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.Account;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -54,9 +55,9 @@ public final class ClusterNotices {
                 warning(
                     "the next hop of zone %s accepts no mail, so the mail waits: %s"
                         .formatted(zone, reply),
-                    "check that the host can be reached, and your account there; then run \"mailraft message retry --zone "
-                        + zone
-                        + " --reason TEXT\"")));
+                    "check that the host can be reached, and your account there; then run "
+                        + ShellCommand.inQuotes(
+                            "mailraft message retry --zone %s --reason TEXT", zone))));
     for (String setting : queue.health().unequalSettings()) {
       all.add(
           warning(setting, "set the same value on all nodes, and restart those that you change"));

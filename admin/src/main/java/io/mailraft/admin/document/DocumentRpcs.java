@@ -24,6 +24,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.operation.DocumentConfirmation;
 import io.mailraft.queue.shard.row.DeliveryCounts;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.account.Account;
 import java.time.Duration;
@@ -149,7 +150,7 @@ public final class DocumentRpcs {
       }
       throw error(
           Status.UNAVAILABLE,
-          "the result is unknown; check with mailraft config history: " + e.getMessage());
+          "the result is unknown; check with \"mailraft config history\": " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw error(Status.UNAVAILABLE, "this node is stopping");
@@ -326,8 +327,8 @@ public final class DocumentRpcs {
           Status.FAILED_PRECONDITION,
           "nothing was changed: "
               + describe(pending.get())
-              + "; first run mailraft config confirm, or mailraft config rollback "
-              + pending.get().previous());
+              + "; first run mailraft config confirm, or "
+              + ShellCommand.of("mailraft config rollback %s", pending.get().previous()));
     }
   }
 

@@ -14,6 +14,7 @@ import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.domain.DkimKey;
@@ -174,11 +175,12 @@ public final class DomainViews {
     return lost.isEmpty()
         ? List.of()
         : List.of(
-            "These accounts can no longer send from %s: %s%s. Mail that they have queued as its owners fails. To share the domain: mailraft domain set %1$s --account NAME,NAME"
+            "These accounts can no longer send from %s: %s%s. Mail that they have queued as its owners fails. To share the domain: %s"
                 .formatted(
                     name,
                     lost.stream().limit(NAMES_MAX).collect(Collectors.joining(", ")),
-                    lost.size() > NAMES_MAX ? " and " + (lost.size() - NAMES_MAX) + " more" : ""));
+                    lost.size() > NAMES_MAX ? " and " + (lost.size() - NAMES_MAX) + " more" : "",
+                    ShellCommand.of("mailraft domain set %s --account NAME,NAME", name)));
   }
 
   /** Returns what the removal of a domain means for mail. */

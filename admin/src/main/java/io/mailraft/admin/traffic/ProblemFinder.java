@@ -40,6 +40,7 @@ import io.mailraft.queue.selection.QueueTally.By;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.queue.traffic.TrafficHistory.LastResults;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -237,9 +238,8 @@ final class ProblemFinder {
             "this part is stored on "
                 + String.join(", ", replicas)
                 + (missing.isEmpty() ? "" : "; not reachable: " + String.join(", ", missing)),
-            "start the missing nodes; if their disks are lost, run \"mailraft shard recover "
-                + shard
-                + "\"")
+            "start the missing nodes; if their disks are lost, run "
+                + ShellCommand.inQuotes("mailraft shard recover %s", shard))
         .build();
   }
 
@@ -252,9 +252,8 @@ final class ProblemFinder {
                     "shard-out",
                     "Mail waits because of an internal error",
                     FailedRecordException.describe(record),
-                    "\"mailraft shard skip-record "
-                        + shard
-                        + "\" shows the error, and what a skip would lose")
+                    ShellCommand.inQuotes("mailraft shard skip-record %s", shard)
+                        + " shows the error, and what a skip would lose")
                 .build());
   }
 
@@ -370,7 +369,8 @@ final class ProblemFinder {
         "zone-unserved",
         "No source can send mail of zone " + zone,
         "suspended source " + String.join(", ", suspendedSources),
-        "mailraft resume --source " + suspendedSources.iterator().next() + " --reason TEXT");
+        ShellCommand.of(
+            "mailraft resume --source %s --reason TEXT", suspendedSources.iterator().next()));
   }
 
   /**
@@ -408,7 +408,7 @@ final class ProblemFinder {
             .map(refusal -> ReplyCategories.name(refusal.getKey()))
             .orElse("");
     boolean isSilent = SmtpReply.find(view.lastRefusal()).filter(NoAnswer::isReason).isPresent();
-    String mail = " --zone " + view.zone() + " --receiver " + view.name();
+
     return problem(
             WARNING,
             "receiver-refuses",
@@ -423,15 +423,18 @@ final class ProblemFinder {
             category.replace('_', ' ') + ": " + view.lastRefusal(),
             (isSilent
                     ? "check whether the receiver is down, or a firewall blocks this cluster; "
-                    : "see the conversation with \"mailraft trace " + view.name() + "\"; ")
+                    : "see the conversation with "
+                        + ShellCommand.inQuotes("mailraft trace %s", view.name())
+                        + "; ")
                 + (last.source().isEmpty()
-                    ? "keep only this mail back with \"mailraft message hold" + mail
-                    : "use other addresses for this mail with \"mailraft message move"
-                        + mail
-                        + " --source "
-                        + last.source()
-                        + " --to ZONE")
-                + " --reason TEXT\"")
+                    ? "keep only this mail back with "
+                        + ShellCommand.inQuotes(
+                            "mailraft message hold --zone %s --receiver %s --reason TEXT",
+                            view.zone(), view.name())
+                    : "use other addresses for this mail with "
+                        + ShellCommand.inQuotes(
+                            "mailraft message move --zone %s --receiver %s --source %s --to ZONE --reason TEXT",
+                            view.zone(), view.name(), last.source())))
         .setSinceMillis(last.sinceMillis())
         .setZone(view.zone())
         .setReceiver(view.name())
@@ -489,8 +492,13 @@ final class ProblemFinder {
               "receiver-refuses",
               text,
               ReplyCategories.name(part.category()).replace('_', ' ') + ": " + part.reply(),
-              "%s; \"mailraft message retry --zone %s %s %s --reason TEXT\" tries the mail now"
-                  .formatted(check, zone, option, name))
+              check
+                  + "; "
+                  + ShellCommand.inQuotes(
+                      "mailraft message retry --zone %s " + option + " %s --reason TEXT",
+                      zone,
+                      name)
+                  + " tries the mail now")
           .setZone(zone)
           .setDeliveries(part.count());
     }
@@ -534,7 +542,8 @@ final class ProblemFinder {
     return mail.problem(
             "Mail of zone %s to %s waits, because a DNS lookup failed"
                 .formatted(mail.zone(), mail.name()),
-            "repeat the lookup with \"mailraft probe postmaster@" + mail.name() + "\"",
+            "repeat the lookup with "
+                + ShellCommand.inQuotes("mailraft probe %s", "postmaster@" + mail.name()),
             "--domain")
         .setDomain(mail.name())
         .build();
@@ -627,9 +636,10 @@ final class ProblemFinder {
                     "Mail of zone %s continues in zone %s"
                         .formatted(action.zone(), action.rule().zone().orElseThrow()),
                     action.reply(),
-                    "the action ends when a node serves the zone; \"mailraft suspend --zone "
-                        + action.zone()
-                        + " --reason TEXT\" lets the mail wait")
+                    "the action ends when a node serves the zone; "
+                        + ShellCommand.inQuotes(
+                            "mailraft suspend --zone %s --reason TEXT", action.zone())
+                        + " lets the mail wait")
                 .setSinceMillis(action.sinceMillis())
                 .setZone(action.zone())
                 .build());
@@ -701,9 +711,9 @@ final class ProblemFinder {
                   "harmful-sender",
                   "Account " + account + finding + consequence,
                   action.getReason(),
-                  "see \"mailraft stats --account "
-                      + account
-                      + " --by receiver\"; "
+                  "see "
+                      + ShellCommand.inQuotes("mailraft stats --account %s --by receiver", account)
+                      + "; "
                       + howToEnd(shown))
               .setAction(shown.getAction())
               .setActionId(shown.getId())
@@ -717,15 +727,17 @@ final class ProblemFinder {
 
   private static String howToEnd(AutomaticAction action) {
     boolean ofAccount = !action.getAccount().isEmpty();
-    String target =
-        ofAccount ? "--account " + action.getAccount() : "--receiver " + action.getReceiver();
+    String target = ofAccount ? action.getAccount() : action.getReceiver();
     if (ofAccount && action.getAction().equals("suspend")) {
-      return "\"mailraft resume " + target + " --reason TEXT\" lets the account send again";
+      return ShellCommand.inQuotes("mailraft resume --account %s --reason TEXT", target)
+          + " lets the account send again";
     }
-    String options = target + " --id " + action.getId() + " --reason TEXT";
+    String options = (ofAccount ? "--account" : "--receiver") + " %s --id %s --reason TEXT";
     return action.getAction().equals("alert")
-        ? "\"mailraft action dismiss " + options + "\" dismisses the alert"
-        : "\"mailraft action end " + options + "\" ends the action early";
+        ? ShellCommand.inQuotes("mailraft action dismiss " + options, target, action.getId())
+            + " dismisses the alert"
+        : ShellCommand.inQuotes("mailraft action end " + options, target, action.getId())
+            + " ends the action early";
   }
 
   private void addSuspensions(Optional<QueueTally> tally, List<Problem> problems) {
@@ -768,7 +780,7 @@ final class ProblemFinder {
                 "suspended",
                 "Delivery is suspended for " + target,
                 "by " + suspension.author() + ": " + suspension.reason(),
-                "mailraft resume --" + kind + " " + target.name() + " --reason TEXT")
+                ShellCommand.of("mailraft resume --" + kind + " %s --reason TEXT", target.name()))
             .setSinceMillis(suspension.stampMillis())
             .setDeliveries(waiting);
     return switch (target.kind()) {
@@ -788,7 +800,7 @@ final class ProblemFinder {
                   "domain-check",
                   "Sender domain " + domain + " has failed its daily check",
                   "SPF, DKIM, DMARC or reverse DNS does not fit the mail of this cluster",
-                  "mailraft domain check " + domain)
+                  ShellCommand.of("mailraft domain check %s", domain))
               .setDomain(domain)
               .build());
     }
@@ -807,7 +819,8 @@ final class ProblemFinder {
                     status.disabled()
                         ? "its URL has answered 410"
                         : WebhookResponse.withoutAnswer(state.getError()),
-                    "correct the application, then run \"mailraft webhook retry " + name + "\"")
+                    "correct the application, then run "
+                        + ShellCommand.inQuotes("mailraft webhook retry %s", name))
                 .setSinceMillis(state.getFailingSinceMillis())
                 .build());
       }

@@ -11,6 +11,7 @@ import io.mailraft.queue.selection.Backlog;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -143,9 +144,12 @@ final class Standstills {
     } else if (reply.filter(NoAnswer::isReason).isPresent() || SILENT.contains(reason.getPhase())) {
       check = "check whether a firewall or the hoster blocks outgoing port 25";
     } else {
-      check = "\"mailraft why " + mail.example().id().message() + "\" explains one of the messages";
+      check =
+          ShellCommand.inQuotes("mailraft why %s", mail.example().id().message())
+              + " explains one of the messages";
     }
-    String retry = "\"mailraft message retry --zone " + mail.zone() + " --reason TEXT\"";
+    String retry =
+        ShellCommand.inQuotes("mailraft message retry --zone %s --reason TEXT", mail.zone());
     return mail.example().reply().isEmpty() ? check : check + "; " + retry + " tries the mail now";
   }
 }

@@ -10,6 +10,7 @@ import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.PublicAddress;
 import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -233,8 +234,10 @@ public final class ListenerReader {
     AccessRight right = EnumNames.parse(AccessRight.class, text);
     if (right == AccessRight.ADMIN || right == AccessRight.MANAGE) {
       throw new IllegalArgumentException(
-          "%s is only for accounts; \"mailraft account add --role %1$s NAME\" creates one"
-              .formatted(EnumNames.of(right)));
+          EnumNames.of(right)
+              + " is only for accounts; "
+              + ShellCommand.inQuotes("mailraft account add --role %s NAME", EnumNames.of(right))
+              + " creates one");
     }
     return right;
   }

@@ -6,6 +6,7 @@ import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.WebhookPositions;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.AccountException;
 import java.time.Duration;
 import java.time.Instant;
@@ -127,8 +128,8 @@ public final class WebhookControl {
       StoredWebhook state = status.state();
       if (status.disabled()) {
         problems.add(
-            "webhook %s is disabled: its URL has answered 410; enable it with: mailraft webhook retry %s"
-                .formatted(name, name));
+            "webhook %s is disabled: its URL has answered 410; enable it with: %s"
+                .formatted(name, ShellCommand.of("mailraft webhook retry %s", name)));
       } else if (state.getFailures() > 0) {
         problems.add(
             "webhook %s fails since %s, next attempt at %s: %s"

@@ -13,6 +13,7 @@ import io.mailraft.queue.replica.WebhookPositions;
 import io.mailraft.queue.store.ReplicaUnavailableException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.limit.KeyedPermits;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -524,7 +525,7 @@ final class WebhookSender {
                       + " was disabled, because its URL has answered 410 Gone; enable it with: "
                       + (owner.isPresent()
                           ? "POST /v1/webhooks/" + endpoint.name() + "/retry"
-                          : "mailraft webhook retry " + endpoint.name()))
+                          : ShellCommand.of("mailraft webhook retry %s", endpoint.name())))
               .build());
       throw new StateChangedException(endpoint.name());
     }

@@ -25,6 +25,7 @@ import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -505,7 +506,10 @@ public final class AccountCommand extends AdminCommand {
           removed.getCreatedList().stream()
               .map(created -> (keepCreated ? "kept " : "removed ") + created)
               .toList());
-      notices(List.of("Its open mail stays. To see it: mailraft message list --api-key " + id));
+      notices(
+          List.of(
+              "Its open mail stays. To see it: "
+                  + ShellCommand.of("mailraft message list --api-key %s", id)));
       return 0;
     }
   }

@@ -13,6 +13,7 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -132,8 +133,8 @@ public final class DomainCommand extends AdminCommand {
           if (domain.getRecordsList().stream()
               .anyMatch(record -> !record.getStatus().equals("published"))) {
             out.println(
-                "\nPublish the missing records, then run: mailraft domain check "
-                    + domain.getName());
+                "\nPublish the missing records, then run: "
+                    + ShellCommand.of("mailraft domain check %s", domain.getName()));
           }
           if (domain.getRecordsList().stream()
               .anyMatch(record -> List.of("differs", "unknown").contains(record.getStatus()))) {

@@ -6,6 +6,7 @@ import io.mailraft.api.client.UnreachableException;
 import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryLedger;
@@ -112,13 +113,13 @@ public final class DemoCommand extends BaseCommand implements Callable<Integer> 
                 Which customer causes the bounces? Stop this customer, and end the block.
                 Did %s get the message about her order?
 
-              Commands need -c %s, for example "console login" for another link.
+              Commands need %s, for example "console login" for another link.
               Ctrl+C ends the demo.\
               """
                   .formatted(
                       demo.loginLink(),
                       ConsoleDemo.RECIPIENT,
-                      demo.cluster().nodes().getFirst().configFile()));
+                      ShellCommand.of("-c %s", demo.cluster().nodes().getFirst().configFile())));
       while (true) {
         demo.sendMail();
         Thread.sleep(MAIL_INTERVAL); // Sets the rate of the mail.

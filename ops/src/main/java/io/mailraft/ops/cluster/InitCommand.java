@@ -4,6 +4,7 @@ import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -51,8 +52,10 @@ public final class InitCommand extends BaseCommand implements Callable<Integer> 
     }
     PrintWriter out = out();
     out.println("created " + file);
-    out.println("start the node with: mailraft start -d " + directory);
-    out.println("for ports with TLS, a sender domain and a key: mailraft setup -d " + directory);
+    out.println("start the node with: " + ShellCommand.of("mailraft start -d %s", directory));
+    out.println(
+        "for ports with TLS, a sender domain and a key: "
+            + ShellCommand.of("mailraft setup -d %s", directory));
     return 0;
   }
 

@@ -15,6 +15,7 @@ import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -54,14 +55,18 @@ final class ShardRecoveryOptions {
     command.output(plan, out -> print(plan, out));
     command.out().flush();
     if (!givesUp && plan.getRecordFailed()) {
-      return unchanged(command, "run: mailraft shard skip-record " + shard, ExitStatus.FAILED);
+      return unchanged(
+          command,
+          "run: " + ShellCommand.of("mailraft shard skip-record %s", shard),
+          ExitStatus.FAILED);
     }
     if (givesUp != plan.getSource().isEmpty()) {
       return unchanged(
           command,
           givesUp
-              ? "a replica is left, so run: mailraft shard recover " + shard
-              : "start a node with a replica, or run: mailraft shard give-up " + shard,
+              ? "a replica is left, so run: " + ShellCommand.of("mailraft shard recover %s", shard)
+              : "start a node with a replica, or run: "
+                  + ShellCommand.of("mailraft shard give-up %s", shard),
           ExitStatus.FAILED);
     }
     int refusal = confirm(command, (givesUp ? "Give up " : "Recover ") + shard + "?");
@@ -171,9 +176,9 @@ final class ShardRecoveryOptions {
       out.println(
           "A record has stopped "
               + shard
-              + ". \"mailraft shard skip-record "
-              + shard
-              + "\" keeps its mail.");
+              + ". "
+              + ShellCommand.inQuotes("mailraft shard skip-record %s", shard)
+              + " keeps its mail.");
       out.println(
           "LOST with \"mailraft shard give-up\": all its mail "
               + ids

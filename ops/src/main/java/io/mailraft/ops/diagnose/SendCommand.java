@@ -13,6 +13,7 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Set;
@@ -138,6 +139,6 @@ public final class SendCommand extends AdminCommand implements Callable<Integer>
         err.println(ConsoleText.printable("  " + reason.getPhase() + ": " + reason.getDetail()));
       }
     }
-    err.println("see also: mailraft why " + id);
+    err.println("see also: " + ShellCommand.of("mailraft why %s", id));
   }
 }

@@ -10,6 +10,7 @@ import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -62,7 +63,10 @@ final class ConfigEditCommand extends AdminCommand implements Callable<Integer> 
       return edit(editor.orElse("\"$(command -v editor || echo vi)\""), file, current, terminal);
     } finally {
       if (isUnsaved) {
-        err().println("Your edit is not applied. To apply it: mailraft config apply -f " + file);
+        err()
+            .println(
+                "Your edit is not applied. To apply it: "
+                    + ShellCommand.of("mailraft config apply -f %s", file));
       } else {
         Files.deleteIfExists(file);
       }

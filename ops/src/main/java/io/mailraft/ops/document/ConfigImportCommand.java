@@ -8,6 +8,7 @@ import io.mailraft.ops.migration.ImportedSettings.Omission;
 import io.mailraft.ops.migration.PostfixImport;
 import io.mailraft.ops.migration.ZoneMtaImport;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -124,7 +125,7 @@ final class ConfigImportCommand extends BaseCommand {
               name.chars().allMatch(c -> Character.isLetterOrDigit(c) || "_./:-".indexOf(c) >= 0)
                   ? name
                   : "'" + name + "'")
-          .forEach(name -> err.println(ConsoleText.printable("  --accept " + name)));
+          .forEach(name -> err.println("  " + ShellCommand.of("--accept %s", name)));
     }
     err.flush();
     return false;

@@ -6,6 +6,7 @@ import io.mailraft.ops.migration.PostfixSettings.Service;
 import io.mailraft.ops.migration.PostfixSettings.Value;
 import io.mailraft.ops.migration.PostfixTable.Entry;
 import io.mailraft.ops.migration.PostfixTable.Kind;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -225,7 +226,10 @@ final class PostfixZones {
       result.cluster().set(entry.text().split(":", 2)[0], ZONES, zone, "auth", "user");
       result.cluster().set(secret, ZONES, zone, "auth", "secret");
       result.task(
-          "Store the password in " + entry.value().line() + ": mailraft secret set " + secret);
+          "Store the password in "
+              + entry.value().line()
+              + ": "
+              + ShellCommand.of("mailraft secret set %s", secret));
       return true;
     }
     return false;

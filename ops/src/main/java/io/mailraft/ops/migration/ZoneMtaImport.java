@@ -2,6 +2,7 @@ package io.mailraft.ops.migration;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.ImmutableMap;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -207,7 +208,11 @@ public final class ZoneMtaImport {
             String secret = "relay-" + zone;
             tree.set(user, "zones", zone, "auth", "user");
             tree.set(secret, "zones", zone, "auth", "secret");
-            result.task("Store the password of " + path + ".auth: mailraft secret set " + secret);
+            result.task(
+                "Store the password of "
+                    + path
+                    + ".auth: "
+                    + ShellCommand.of("mailraft secret set %s", secret));
           });
       // The task above names the password, which must not be printed.
       keys.skip(path + ".auth.pass");

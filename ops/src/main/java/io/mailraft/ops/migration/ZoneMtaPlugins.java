@@ -1,5 +1,6 @@
 package io.mailraft.ops.migration;
 
+import io.mailraft.runtime.shell.ShellCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,8 +46,9 @@ final class ZoneMtaPlugins {
         case "core/srs" -> srs(path);
         case "core/dkim" ->
             result.task(
-                "Import the key of core/dkim: mailraft dkim import %s %s %s"
-                    .formatted(
+                "Import the key of core/dkim: "
+                    + ShellCommand.of(
+                        "mailraft dkim import %s %s %s",
                         keys.text(path, "domain").orElse("DOMAIN"),
                         keys.text(path, "selector").orElse("SELECTOR"),
                         keys.text(path, "path").orElse("FILE")));

@@ -3,6 +3,8 @@ package io.mailraft.ops.setup;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.runtime.json.Json;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +29,7 @@ record FirstMessage(
    * @param key empty if the account has credentials already
    */
   void print(Optional<String> key, PrintWriter out) {
-    String secret = key.orElse("$KEY");
+
     List<SmtpConfig> smtp =
         config.smtp().stream()
             .filter(each -> each.tls().isPresent() && each.proxies().isEmpty())
@@ -50,35 +52,39 @@ record FirstMessage(
     lines.add(
         "  password  "
             + key.map(text -> text + "   (the API key; it is not shown again)")
-                .orElse("its API key; for another one: mailraft account key add " + account));
+                .orElse(
+                    "its API key; for another one: "
+                        + ShellCommand.of("mailraft account key add %s", account)));
     lines.addAll(List.of("", "Send a signed message:", ""));
+    String json =
+        "{\"from\": %s, \"to\": %s, \"subject\": \"Test\", \"text\": \"It works.\"}"
+            .formatted(
+                Json.text(value -> value.writeString(sender())),
+                Json.text(value -> value.writeString(recipient)));
+    // Without a new key, the shell fills in the variable.
+    String header =
+        key.map(text -> ShellCommand.of("-H %s", "Authorization: Bearer " + text))
+            .orElse("-H \"Authorization: Bearer $KEY\"");
+    String password =
+        key.map(text -> ShellCommand.of("--auth-password %s", text))
+            .orElse("--auth-password \"$KEY\"");
     url.ifPresent(present ->
-        lines.add(
-            "  curl %s -H \"Authorization: Bearer %s\" --json %s"
-                .formatted(
-                    present,
-                    secret,
-                    quoted(
-                        "{\"from\": \"%s\", \"to\": \"%s\", \"subject\": \"Test\", \"text\": \"It works.\"}"
-                            .formatted(sender(), recipient)))));
+        lines.add("  " + ShellCommand.of("curl %s " + header + " --json %s", present, json)));
     smtp.stream()
         .findFirst()
         .ifPresent(each ->
             lines.add(
-                "  swaks --server %s:%d %s --auth-user %s --auth-password \"%s\" --from %s --to %s"
-                    .formatted(
-                        hostname,
-                        each.listen().port(),
-                        each.implicitTls() ? "--tls-on-connect" : "--tls",
-                        quoted(account),
-                        secret,
+                "  "
+                    + ShellCommand.of(
+                        "swaks --server %s "
+                            + (each.implicitTls() ? "--tls-on-connect" : "--tls")
+                            + " --auth-user %s "
+                            + password
+                            + " --from %s --to %s",
+                        hostname + ":" + each.listen().port(),
+                        account,
                         sender(),
-                        quoted(recipient))));
+                        recipient)));
     lines.stream().map(ConsoleText::printable).forEach(out::println);
-  }
-
-  /** Returns a word for a shell. */
-  private static String quoted(String text) {
-    return "'" + text.replace("'", "'\\''") + "'";
   }
 }

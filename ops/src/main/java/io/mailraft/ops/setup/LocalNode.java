@@ -12,6 +12,7 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ops.command.AdminCommand;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -230,10 +231,10 @@ final class LocalNode {
     Path directory = settings.resolveSibling("");
     String advice =
         (settingsInForce().isPresent() ? "Stop the node, and start it again" : "Start the node")
-            + ": mailraft start "
+            + ": "
             + (settings.endsWith("mailraft.yaml") && directory.equals(Path.of("").toAbsolutePath())
-                ? "-d " + directory
-                : "-c " + settings);
+                ? ShellCommand.of("mailraft start -d %s", directory)
+                : ShellCommand.of("mailraft start -c %s", settings));
     if (wait.isPositive()) {
       command.out().println(advice + "\nWaiting for it ...");
     }

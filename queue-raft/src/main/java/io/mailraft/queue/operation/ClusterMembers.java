@@ -12,6 +12,7 @@ import io.mailraft.queue.replica.MemberStore;
 import io.mailraft.queue.replica.MembershipTask;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.submit.UploadFactory;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -196,9 +197,9 @@ public final class ClusterMembers {
                     + name
                     + " with the address "
                     + before.get().address()
-                    + "; choose another name, or run \"mailraft node remove "
-                    + name
-                    + "\" first");
+                    + "; choose another name, or run "
+                    + ShellCommand.inQuotes("mailraft node remove %s", name)
+                    + " first");
           }
           checkFree(list, name, address);
           if (replaced.isPresent()) {

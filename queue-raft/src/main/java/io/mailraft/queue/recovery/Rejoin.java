@@ -58,7 +58,8 @@ public final class Rejoin {
     }
     if (nodes.size() == 2) {
       throw new IOException(
-          "cannot rejoin: " + StorageRegistration.repairAdvice(settings.node().id(), nodes, ""));
+          "cannot rejoin: "
+              + StorageRegistration.repairAdvice(settings.node().id(), nodes, Optional.empty()));
     }
     return RaftRejoin.moveAside(NodeReplicas.directory(settings));
   }

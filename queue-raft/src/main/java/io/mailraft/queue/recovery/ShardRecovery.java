@@ -19,6 +19,7 @@ import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.MemberStore;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -226,16 +227,14 @@ public final class ShardRecovery {
           plan.getSource().isEmpty()
               ? "no replica of "
                   + group
-                  + " answers; start a node that has one, or run \"mailraft shard give-up "
-                  + group
-                  + "\""
+                  + " answers; start a node that has one, or run "
+                  + ShellCommand.inQuotes("mailraft shard give-up %s", group)
               : "node "
                   + plan.getSource()
                   + " has the newest replica of "
                   + group
-                  + "; run \"mailraft shard recover "
-                  + group
-                  + "\"");
+                  + "; run "
+                  + ShellCommand.inQuotes("mailraft shard recover %s", group));
     }
     String first = plan.getReplicas(0);
     long storage =

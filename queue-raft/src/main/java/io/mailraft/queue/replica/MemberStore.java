@@ -7,6 +7,7 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -198,9 +199,9 @@ public final class MemberStore {
             .map(reason ->
                 replicas.availability().isOut(ShardFactory.number(shard))
                     ? shard
-                        + " has no majority; start its nodes, or run \"mailraft shard recover "
-                        + shard
-                        + "\" first"
+                        + " has no majority; start its nodes, or run "
+                        + ShellCommand.inQuotes("mailraft shard recover %s", shard)
+                        + " first"
                     : reason);
   }
 

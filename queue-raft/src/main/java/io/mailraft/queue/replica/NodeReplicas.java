@@ -62,6 +62,7 @@ import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.task.Failures;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
@@ -425,9 +426,8 @@ public final class NodeReplicas implements AutoCloseable {
     int configured = settings.cluster().shards();
     if (known > 0 && configured > known) {
       LOG.warn(
-          "cluster.shards has an effect only at the first start, ignored; add shards with \"mailraft"
-              + " shard increase --to {}\" shards={}",
-          configured,
+          "cluster.shards has an effect only at the first start, ignored; add shards with {} shards={}",
+          ShellCommand.inQuotes("mailraft shard increase --to %s", configured),
           known);
     }
     return known == 0 ? configured : known;
@@ -522,9 +522,8 @@ public final class NodeReplicas implements AutoCloseable {
     int replicas = settings.cluster().replicas();
     if (members.list().placement().replicas() != replicas && replicas != ClusterConfig.REPLICAS) {
       LOG.warn(
-          "cluster.replicas has an effect only at the first start, ignored; use \"mailraft shard"
-              + " set-replicas {}\" replicas={}",
-          replicas,
+          "cluster.replicas has an effect only at the first start, ignored; use {} replicas={}",
+          ShellCommand.inQuotes("mailraft shard set-replicas %s", replicas),
           members.list().placement().replicas());
     }
     return members;

@@ -9,6 +9,7 @@ import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -47,9 +48,8 @@ public final class ExpiringKeys {
               "The account " + name,
               account.getCreatedMillis(),
               account.getUntilMillis(),
-              "if it is still needed, give it a later end with \"mailraft account set "
-                  + name
-                  + " --expire 90d\"",
+              "if it is still needed, give it a later end with "
+                  + ShellCommand.inQuotes("mailraft account set %s --expire 90d", name),
               findings.now())
           .ifPresent(findings::add);
     }
@@ -59,8 +59,11 @@ public final class ExpiringKeys {
                 "The API key " + key.getId() + " of account " + name,
                 key.getCreatedMillis(),
                 key.getUntilMillis(),
-                "give the application a new key with \"mailraft account key add %1$s\"; then run \"mailraft account key remove %1$s %2$s --keep-created\""
-                    .formatted(name, key.getId()),
+                "give the application a new key with "
+                    + ShellCommand.inQuotes("mailraft account key add %s", name)
+                    + "; then run "
+                    + ShellCommand.inQuotes(
+                        "mailraft account key remove %s %s --keep-created", name, key.getId()),
                 findings.now())
             .ifPresent(findings::add);
       }

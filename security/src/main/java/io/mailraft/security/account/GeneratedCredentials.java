@@ -7,6 +7,7 @@ import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.Optional;
@@ -81,38 +82,45 @@ public record GeneratedCredentials(
     HTTP Basic   %s:%s
     HTTP Bearer  %s
 
-    curl -H %s %s/v1/admin/status
+    %s
     """
-        .formatted(name, key, key, quoted("Authorization: Bearer " + key), url(config));
+        .formatted(
+            name,
+            key,
+            key,
+            ShellCommand.of(
+                "curl -H %s %s", "Authorization: Bearer " + key, url(config) + "/v1/admin/status"));
   }
 
   private String textForSending(String from) {
     SmtpConfig smtp = smtp(config);
     String url = url(config, config.http()) + "/v1/messages";
     String tls = smtp.tls().isEmpty() ? "" : smtp.implicitTls() ? " --tls-on-connect" : " --tls";
-    String message =
-        " --json '{\"from\": \"" + from + "\", \"to\": \"b@example.com\", \"text\": \"test\"}' ";
+    String message = "{\"from\": \"" + from + "\", \"to\": \"b@example.com\", \"text\": \"test\"}";
     return """
     SMTP AUTH    name      %1$s
                  password  %2$s
     HTTP Basic   %1$s:%2$s
     HTTP Bearer  %2$s
 
-    swaks --server %3$s%4$s --auth PLAIN --auth-user %5$s --auth-password %2$s --from %10$s --to b@example.com
-    curl -u %6$s%7$s%8$s
-    curl -H %9$s%7$s%8$s
+    %3$s
+    %4$s
+    %5$s
     """
         .formatted(
             name,
             key,
-            address(smtp.listen(), smtp.tls().isPresent(), smtp.hostname()),
-            tls,
-            quoted(name),
-            quoted(name + ":" + key),
-            message,
-            url,
-            quoted("Authorization: Bearer " + key),
-            from);
+            ShellCommand.of(
+                "swaks --server %s"
+                    + tls
+                    + " --auth PLAIN --auth-user %s --auth-password %s --from %s --to b@example.com",
+                address(smtp.listen(), smtp.tls().isPresent(), smtp.hostname()),
+                name,
+                key,
+                from),
+            ShellCommand.of("curl -u %s --json %s %s", name + ":" + key, message, url),
+            ShellCommand.of(
+                "curl -H %s --json %s %s", "Authorization: Bearer " + key, message, url));
   }
 
   /**
@@ -123,10 +131,5 @@ public record GeneratedCredentials(
     boolean all = listen.isLiteral() && InetAddress.ofLiteral(listen.host()).isAnyLocalAddress();
     return (all || (tls && !listen.isLoopback()) ? new HostPort(hostname, listen.port()) : listen)
         .toString();
-  }
-
-  /** Returns a word for a shell. */
-  private static String quoted(String text) {
-    return "'" + text.replace("'", "'\\''") + "'";
   }
 }

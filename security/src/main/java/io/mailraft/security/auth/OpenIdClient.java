@@ -46,6 +46,7 @@ import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
@@ -294,9 +295,8 @@ public final class OpenIdClient {
               Severity.WARNING,
               "Single sign-on fails, because the provider refuses the client secret",
               settings.issuer() + " has answered invalid_client",
-              "create a new secret at the provider, and run \"mailraft secret set "
-                  + settings.secret()
-                  + "\""));
+              "create a new secret at the provider, and run "
+                  + ShellCommand.inQuotes("mailraft secret set %s", settings.secret())));
     }
   }
 

@@ -9,6 +9,7 @@ import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountException.Reason;
 import io.mailraft.security.account.KeyCreations;
@@ -75,7 +76,8 @@ public final class Domains implements KeyCreations {
   private static AccountException unknown(String name) {
     return new AccountException(
         Reason.UNKNOWN,
-        "the cluster has no domain %s; add it with \"mailraft domain add %1$s\"".formatted(name));
+        "the cluster has no domain %s; add it with %s"
+            .formatted(name, ShellCommand.inQuotes("mailraft domain add %s", name)));
   }
 
   private Domain created(String name) throws AccountException {

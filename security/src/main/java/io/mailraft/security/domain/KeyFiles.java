@@ -7,6 +7,7 @@ import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
@@ -118,9 +119,9 @@ final class KeyFiles {
         LOG.info("DKIM key imported domain={} selector={}", domain.get(), key.selector());
         if (domains.get(domain.get()).owners().isEmpty()) {
           LOG.warn(
-              "domain has no account as owner domain={}: clients that log in cannot send from it until you run \"mailraft domain set {} --account NAME\", or '*' for all",
+              "domain has no account as owner domain={}: clients that log in cannot send from it until you run {}, or '*' for all",
               domain.get(),
-              domain.get());
+              ShellCommand.inQuotes("mailraft domain set %s --account NAME", domain.get()));
         }
       }
       return Optional.empty();

@@ -4,6 +4,7 @@ import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -76,7 +77,9 @@ public final class MissingRecords {
             severity,
             text,
             effect,
-            "publish the records that \"mailraft domain show %1$s\" prints; then run \"mailraft domain check %1$s\""
-                .formatted(domain.name())));
+            "publish the records that "
+                + ShellCommand.inQuotes("mailraft domain show %s", domain.name())
+                + " prints; then run "
+                + ShellCommand.inQuotes("mailraft domain check %s", domain.name())));
   }
 }

@@ -11,6 +11,7 @@ import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.auth.NodeAdmission;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.secrets.SecretsKey;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -161,8 +162,8 @@ public final class Admission implements NodeAdmission {
             .filter(known -> !known.equals(address));
     if (name.equals(request.getReplaced()) && other.isPresent()) {
       throw new RefusedException(
-          "node %s has the address %s, not %s; add --address %s, or replace it under another --name"
-              .formatted(name, other.get(), address, other.get()));
+          "node %s has the address %s, not %s; add %s, or replace it under another --name"
+              .formatted(name, other.get(), address, ShellCommand.of("--address %s", other.get())));
     }
   }
 

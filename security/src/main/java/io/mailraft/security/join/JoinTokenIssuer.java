@@ -8,6 +8,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -152,8 +153,8 @@ public final class JoinTokenIssuer {
         + node
         + " at "
         + current
-        + "; choose its address for the other nodes: mailraft node token --address "
-        + new HostPort(host, current.port());
+        + "; choose its address for the other nodes: "
+        + ShellCommand.of("mailraft node token --address %s", new HostPort(host, current.port()));
   }
 
   private List<Member> activeMembers() {

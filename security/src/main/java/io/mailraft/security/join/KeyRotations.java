@@ -11,6 +11,7 @@ import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.member.Member;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import io.mailraft.security.secrets.SecretsKeyAgreement.NodeKeys;
@@ -81,7 +82,8 @@ public final class KeyRotations {
   }
 
   private Optional<String> obstacle(Member member) {
-    String remove = "remove it with \"mailraft node remove " + member.name() + "\"";
+    String remove =
+        "remove it with " + ShellCommand.inQuotes("mailraft node remove %s", member.name());
     return switch (member.state()) {
       case JOINING -> Optional.of("joins the cluster; wait until it is active, or " + remove);
       case REMOVING, REMOVED -> Optional.of("leaves the cluster; wait until it has left");

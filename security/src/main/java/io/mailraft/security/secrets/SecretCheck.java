@@ -10,6 +10,7 @@ import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -42,7 +43,7 @@ public final class SecretCheck {
                 Severity.WARNING,
                 text + " is missing",
                 "",
-                "mailraft secret set " + name));
+                ShellCommand.of("mailraft secret set %s", name)));
       }
     } catch (IOException e) {
       findings.add(
@@ -51,15 +52,16 @@ public final class SecretCheck {
               Severity.WARNING,
               text + " cannot be decrypted",
               String.valueOf(e.getMessage()),
-              "give the node the key for secrets of the other nodes, or run \"mailraft secret set "
-                  + name
-                  + "\""));
+              "give the node the key for secrets of the other nodes, or run "
+                  + ShellCommand.inQuotes("mailraft secret set %s", name)));
     }
   }
 
   private void checkCertificate(ZoneConfig zone, String name, Findings findings) {
     String subject = "The client certificate of zone " + zone.name();
-    String remedy = "store a new certificate and its key with \"mailraft secret set " + name + "\"";
+    String remedy =
+        "store a new certificate and its key with "
+            + ShellCommand.inQuotes("mailraft secret set %s", name);
     Optional<byte[]> pem;
     try {
       pem = secrets.get(name);

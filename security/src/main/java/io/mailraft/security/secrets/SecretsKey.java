@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.api.secrets.WrappedKey;
 import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,7 +98,10 @@ public final class SecretsKey {
     }
     if (PrivateFiles.isSecretOpenToOthers(file)) {
       throw new IOException(
-          "the secrets key " + file + " can be used by other users; run: chmod 600 " + file);
+          "the secrets key "
+              + file
+              + " can be used by other users; run: "
+              + ShellCommand.of("chmod 600 %s", file.toAbsolutePath()));
     }
     List<Key> keys = new ArrayList<>();
     for (String line : text.lines().map(String::strip).filter(each -> !each.isEmpty()).toList()) {

@@ -1,6 +1,7 @@
 package io.mailraft.security.secrets;
 
 import io.mailraft.config.hook.SecretHeaders;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -26,7 +27,10 @@ public interface StoredSecrets {
     Optional<byte[]> secret = get(name);
     if (secret.isEmpty()) {
       throw new IOException(
-          "secret " + name + " does not exist; store it with: mailraft secret set " + name);
+          "secret "
+              + name
+              + " does not exist; store it with: "
+              + ShellCommand.of("mailraft secret set %s", name));
     }
     return new String(secret.get(), StandardCharsets.UTF_8);
   }

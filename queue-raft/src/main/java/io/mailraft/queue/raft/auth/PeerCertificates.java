@@ -8,6 +8,7 @@ import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.health.Expiry;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -256,9 +257,8 @@ public final class PeerCertificates {
     if (keys.isEmpty()) {
       throw new IOException(
           file
-              + " has no PEM private key in PKCS #8 without a password; convert it with: openssl"
-              + " pkcs8 -topk8 -nocrypt -in "
-              + file);
+              + " has no PEM private key in PKCS #8 without a password; convert it with: "
+              + ShellCommand.of("openssl pkcs8 -topk8 -nocrypt -in %s", file.toAbsolutePath()));
     }
     try {
       return KeyFactory.getInstance(algorithm)

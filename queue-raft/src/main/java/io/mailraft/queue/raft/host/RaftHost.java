@@ -849,7 +849,7 @@ public final class RaftHost implements AutoCloseable {
                   settings.directory(),
                   reason.get(),
                   StorageRegistration.repairAdvice(
-                      settings.node(), members.addresses().keySet(), "")));
+                      settings.node(), members.addresses().keySet(), Optional.empty())));
     }
   }
 

@@ -12,6 +12,7 @@ import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.file.DurableFiles;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,14 +71,17 @@ final class ShardReplacement {
       try {
         create(present, superseded, scratch, lost, memory);
       } catch (FailedRecordException e) {
-        LOG.error("cannot recover a shard; see \"mailraft shard skip-record {}\"", group, e);
+        LOG.error(
+            "cannot recover a shard; see {}",
+            ShellCommand.inQuotes("mailraft shard skip-record %s", group),
+            e);
         onFailedRecord.accept(e.record());
         return;
       } catch (IOException | StoreException | ApplyException e) {
         // The node continues, because the other groups can need it for their majority.
         LOG.error(
-            "cannot recover a shard; solve the cause and restart this node, or run \"mailraft shard give-up {}\"",
-            group,
+            "cannot recover a shard; solve the cause and restart this node, or run {}",
+            ShellCommand.inQuotes("mailraft shard give-up %s", group),
             e);
         return;
       }

@@ -4,6 +4,7 @@ import io.mailraft.config.value.BindErrors;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 
@@ -33,9 +34,9 @@ final class StartupErrors {
       return "cluster.listen";
     }
     return Files.exists(settings.directory().resolve(CurrentMembers.NAME))
-        ? "the address with \"mailraft node move "
-            + settings.node()
-            + "=HOST:PORT\" (behind NAT: cluster.listen)"
+        ? "the address with "
+            + ShellCommand.inQuotes("mailraft node move %s", settings.node() + "=HOST:PORT")
+            + " (behind NAT: cluster.listen)"
         : "cluster.peers." + settings.node() + " on all nodes";
   }
 

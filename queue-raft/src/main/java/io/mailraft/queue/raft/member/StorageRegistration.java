@@ -6,6 +6,8 @@ import io.mailraft.api.stored.StoredMember;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.shell.ShellCommand;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -357,7 +359,7 @@ public final class StorageRegistration {
         + settings.directory()
         + " was emptied or replaced. Its votes are lost, so this node cannot take part in"
         + " elections; "
-        + repairAdvice(settings.node(), members.addresses().keySet(), "");
+        + repairAdvice(settings.node(), members.addresses().keySet(), Optional.empty());
   }
 
   /**
@@ -365,17 +367,20 @@ public final class StorageRegistration {
    * election without this node, which the other node of two cannot win.
    *
    * @param nodes all nodes of the cluster; at least two
-   * @param options options of a command on this node, each with a blank before it
+   * @param file settings file that a command on this node must name
    */
-  public static String repairAdvice(String node, Collection<String> nodes, String options) {
+  public static String repairAdvice(String node, Collection<String> nodes, Optional<Path> file) {
     if (nodes.size() > 2) {
-      return "run \"mailraft node rejoin%s\" to copy all data from the other nodes, then start this node"
-          .formatted(options);
+      return "run "
+          + file.map(settings -> ShellCommand.inQuotes("mailraft node rejoin -c %s", settings))
+              .orElse("\"mailraft node rejoin\"")
+          + " to copy all data from the other nodes, then start this node";
     }
-    return ("the only other node is no majority; stop it, run \"mailraft node recover --without %s\""
-            + " there, and start it; then move the data directory of this node away, and add this"
-            + " machine with \"mailraft node token\" and \"mailraft node join --name %s\"")
-        .formatted(node, node);
+    return "the only other node is no majority; stop it, run "
+        + ShellCommand.inQuotes("mailraft node recover --without %s", node)
+        + " there, and start it; then move the data directory of this node away, and add this"
+        + " machine with \"mailraft node token\" and "
+        + ShellCommand.inQuotes("mailraft node join --name %s", node);
   }
 
   private ManagedChannel open(HostPort address) {
