@@ -177,8 +177,12 @@ final class MessageTable {
   /** Returns whether the record is the one that has stored the message with its id. */
   private static boolean isRepetition(StoreMessage record, StoredMessage known) {
     Envelope envelope = record.getEnvelope();
+    if (known.hasFingerprint()) {
+      return known.getFingerprint() == EndedRow.fingerprint(envelope, record.getBodyBytes());
+    }
     if (known.getEndedMillis() != 0 && EndedRow.isBare(known)) {
-      // The row has only the time of the end. A repeated record was accepted before that time.
+      // Below format level 2, the row has only the time of the end. A repeated record was accepted
+      // before that time.
       return record.getRecipientsCount() > 0
           && envelope.getAcceptedMillis() <= known.getEndedMillis();
     }

@@ -413,10 +413,7 @@ final class TimelineTable {
         account, message.getIndex(), message.getOrdinal(), message.getStampMillis(), batch);
     long ended = message.getEndedMillis();
     if (ended >= idsBeforeMillis) {
-      batch.put(
-          ShardKeys.ENDED_MESSAGE,
-          key,
-          StoredMessage.newBuilder().setEndedMillis(ended).build().toByteArray());
+      batch.put(ShardKeys.ENDED_MESSAGE, key, EndedRow.bare(message, at.level()).toByteArray());
       batch.put(ShardKeys.ENDED_EXPIRY, ShardKeys.timed(ended, id), ShardKeys.NONE);
     }
   }
@@ -448,7 +445,7 @@ final class TimelineTable {
 
   /**
    * Returns the row of an ended message; empty if none is stored. After the timeline was removed,
-   * the row contains only the time at which the message ended.
+   * the row is {@linkplain EndedRow#bare bare}.
    */
   static Optional<StoredMessage> findEnded(MessageId id, ReadView view) {
     return view.get(ShardKeys.ENDED_MESSAGE, ShardKeys.message(id))

@@ -11,13 +11,16 @@ import io.mailraft.api.log.OperationKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreChunk;
 import io.mailraft.api.log.StoreMessage;
+import io.mailraft.api.log.TrimHistory;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;
+import io.mailraft.queue.store.FormatLevel;
 import io.mailraft.queue.store.MemoryStore;
 import org.junit.jupiter.api.Test;
 
@@ -44,9 +47,7 @@ class TakenIdTest {
   @Test
   void i1_the_id_of_an_ended_message_is_taken() {
     assertConfirmed(message(NOW, 0));
-    DeliveryOperation.Builder cancel = DeliveryOperation.newBuilder().setKind(OperationKind.CANCEL);
-    cancel.addDeliveriesBuilder().setId(ID.toByteString()).setSeq(1);
-    assertConfirmed(Record.newBuilder().setOperation(cancel));
+    cancel();
     assertThat(TimelineTable.findEnded(ID, store)).isPresent();
 
     assertConfirmed(message(NOW, 0));
@@ -54,7 +55,21 @@ class TakenIdTest {
   }
 
   @Test
-  void i1_the_id_of_a_message_without_its_timeline_is_taken() {
+  void i1_the_id_of_a_message_without_its_timeline_is_taken_also_for_a_node_with_a_slow_clock() {
+    assertConfirmed(message(NOW - 10, 0));
+    cancel();
+    TrimHistory.Builder trim = TrimHistory.newBuilder().setLimit(100);
+    trim.addTimelinesBuilder().setBeforeMillis(NOW + 1);
+    assertConfirmed(Record.newBuilder().setTrimHistory(trim));
+    assertThat(TimelineTable.findEnded(ID, store).orElseThrow()).matches(EndedRow::isBare);
+
+    assertConfirmed(message(NOW - 10, 0));
+    assertTaken(message(NOW - 20, 0));
+    assertTaken(message(NOW + 1, 0));
+  }
+
+  @Test
+  void i1_a_row_of_format_level_1_takes_the_id_from_the_end_of_its_message() {
     Batch batch = store.begin();
     batch.put(
         ShardKeys.ENDED_MESSAGE,
@@ -77,6 +92,12 @@ class TakenIdTest {
     assertTaken(message(NOW, 1));
   }
 
+  private void cancel() {
+    DeliveryOperation.Builder cancel = DeliveryOperation.newBuilder().setKind(OperationKind.CANCEL);
+    cancel.addDeliveriesBuilder().setId(ID.toByteString()).setSeq(1);
+    assertConfirmed(Record.newBuilder().setOperation(cancel));
+  }
+
   private void assertConfirmed(Record.Builder record) {
     assertThat(apply(record)).isInstanceOf(ApplyResult.Accepted.class);
   }
@@ -89,7 +110,7 @@ class TakenIdTest {
   }
 
   private ApplyResult apply(Record.Builder record) {
-    AppliedPosition at = new AppliedPosition(1, ++index, NOW);
+    AppliedPosition at = new AppliedPosition(1, ++index, NOW, new FormatLevel(2, 0, "test"));
     Batch batch = store.begin();
     Entry entry = Entry.newBuilder().setStampMillis(NOW).addRecords(record).build();
     ApplyResult result = stateMachine.apply(entry, at, batch).getFirst();
