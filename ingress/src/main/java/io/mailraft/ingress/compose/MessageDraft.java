@@ -9,6 +9,7 @@ import io.mailraft.mail.address.NamedAddress;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderWriter;
 import io.mailraft.mail.header.MessageDate;
+import io.mailraft.mail.header.ProviderField;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.runtime.task.ComputePool;
@@ -39,6 +40,7 @@ public final class MessageDraft {
   String date = "";
   String priority = "";
   List<HeaderField> headers = new ArrayList<>();
+  private final List<HeaderField> providerFields = new ArrayList<>();
   List<HeaderField> listHeaders = new ArrayList<>();
 
   Optional<PartSpec> text = Optional.empty();
@@ -73,6 +75,11 @@ public final class MessageDraft {
   /** Returns the Message-ID in brackets; empty if it is generated during the submission. */
   public String messageId() {
     return messageId;
+  }
+
+  /** Returns the header fields for Mailgun and SES, which {@link #writeTo} leaves out. */
+  public List<HeaderField> providerFields() {
+    return List.copyOf(providerFields);
   }
 
   /** Returns whether the client sent a complete message in {@code raw}. */
@@ -207,7 +214,8 @@ public final class MessageDraft {
                 firstNonEmpty(references, MessageIds.references(field.path(), field.value()));
         case "date" -> date = firstNonEmpty(date, MessageDate.parse(field.path(), field.value()));
         case "mime-version" -> {} // Every message has it, with the only value that exists.
-        default -> others.add(field);
+        default ->
+            (ProviderField.of(field.name()).isPresent() ? providerFields : others).add(field);
       }
     }
     headers = others;

@@ -212,6 +212,7 @@ final class PartReader {
         case "content-id" ->
             part.cid = firstNonEmpty(part.cid, MessageIds.contentId(field.path(), value));
         case "mime-version" -> {} // Has a meaning only in the header of the message.
+        case "bcc", "resent-bcc" -> {} // Recipients must not see these fields in a part either.
         default -> others.add(field);
       }
     }

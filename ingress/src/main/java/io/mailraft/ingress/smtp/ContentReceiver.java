@@ -88,6 +88,11 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
     runStep(() -> message.write(block, offset, count));
   }
 
+  @Override
+  public void onBareCr() {
+    message.onBareCr();
+  }
+
   /** One step of the submission. */
   @FunctionalInterface
   private interface Step {
@@ -113,7 +118,7 @@ final class ContentReceiver implements ContentSink, AutoCloseable {
             case MAIL_LOOP -> Reply.MAIL_LOOP;
             case SEVERAL_FROM_FIELDS ->
                 Reply.of(550, "5.7.1", "The message has more than one From field");
-            case INVALID_TAGS, INVALID_PRIORITY, INVALID_LIST, NO_UNSUBSCRIBE ->
+            case INVALID_HEADER, INVALID_TAGS, INVALID_PRIORITY, INVALID_LIST, NO_UNSUBSCRIBE ->
                 Reply.of(554, "5.6.0", String.valueOf(e.getMessage()));
           });
     } catch (HookException e) {

@@ -9,7 +9,9 @@ import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.submission.InvalidContentException.Fault;
+import io.mailraft.mail.InputException;
 import io.mailraft.mail.dkim.BodyScanner;
+import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.mail.header.RoutedHeaders;
@@ -31,6 +33,7 @@ import io.mailraft.security.account.Account;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,6 +59,8 @@ public final class IncomingMessage implements AutoCloseable {
   private final String defaultDomain;
   private final SubmissionOptions options;
   private HeaderSectionFilter headers;
+  private List<HeaderField> givenProviderFields = List.of();
+  private ProviderInstructions provider;
   private final HeapReservation heap;
   private final BodyScanner body = new BodyScanner();
   private Optional<ParsedHeaders> parsedHeaders = Optional.empty();
@@ -86,6 +91,7 @@ public final class IncomingMessage implements AutoCloseable {
     this.context = context;
     this.defaultDomain = defaultDomain;
     this.options = options;
+    this.provider = new ProviderInstructions(options, false);
     this.headers = new HeaderSectionFilter(context.limits().maxHeaderBytes());
     this.heap = heap;
     this.hooks = context.hooks();
@@ -99,6 +105,26 @@ public final class IncomingMessage implements AutoCloseable {
    */
   public void completeFrom(String sender) {
     headers.completeFrom(sender);
+  }
+
+  /** Refuses a missing or broken header section. Must be called before the content. */
+  public void requireSoundSection() {
+    headers.requireSoundSection();
+  }
+
+  /** Sets the Message-ID, in brackets, for a message that has none. Must precede the content. */
+  public void setDefaultMessageId(String id) {
+    headers.setDefaultMessageId(id);
+  }
+
+  /** Passes fields for providers that the content does not have. Must precede the content. */
+  public void setProviderFields(List<HeaderField> fields) {
+    givenProviderFields = fields;
+  }
+
+  /** Processes a CR without LF, which the listener has just written as a space. */
+  public void onBareCr() {
+    headers.onBareCr();
   }
 
   /** Hides a message that is never delivered from all hooks. Must be called before the content. */
@@ -140,6 +166,8 @@ public final class IncomingMessage implements AutoCloseable {
       throw new InvalidContentException(Fault.TOO_LARGE);
     }
     int header = headers.complete() ? 0 : header(block, offset, count);
+    headers.checkBody(block, offset + header, count - header);
+    checkSection();
     if (headers.complete() && parsedHeaders.isEmpty()) {
       endHeaders();
     }
@@ -182,8 +210,10 @@ public final class IncomingMessage implements AutoCloseable {
   }
 
   private void endHeaders() throws InvalidContentException, QueueException, HookException {
-
     int before = headers.heldBytes();
+    headers.end();
+    checkSection();
+    readProviderFields();
     ParsedHeaders parsed = seal();
     reserve(headers.heldBytes() - before);
     parsedHeaders = Optional.of(parsed);
@@ -210,21 +240,30 @@ public final class IncomingMessage implements AutoCloseable {
     writeBody(early, 0, early.length);
   }
 
+  private void readProviderFields() throws InvalidContentException {
+    List<HeaderField> fields = new ArrayList<>(givenProviderFields);
+    fields.addAll(headers.providerFields());
+    try {
+      provider = ProviderInstructions.of(fields, options, context.clock());
+    } catch (InputException e) {
+      throw new InvalidContentException(e);
+    }
+  }
+
   /** Completes the header section. Receivers disagree on which of several From fields counts. */
   private ParsedHeaders seal() throws InvalidContentException {
-    checkLimits();
+    checkSection();
     // Readers sort by Date, and would show scheduled mail as old.
-    Instant due = Instant.ofEpochMilli(Math.max(context.clock().millis(), options.sendAtMillis()));
+    Instant due =
+        Instant.ofEpochMilli(Math.max(context.clock().millis(), provider.options().sendAtMillis()));
     ParsedHeaders parsed = headers.seal(defaultDomain, due);
-    // If the content ends in the header section, its last line was not checked yet.
-    checkLimits();
     if (parsed.values("from").size() > 1) {
       throw new InvalidContentException(Fault.SEVERAL_FROM_FIELDS);
     }
     return parsed;
   }
 
-  private void checkLimits() throws InvalidContentException {
+  private void checkSection() throws InvalidContentException {
     if (headers.exceeded().isPresent()) {
       throw new InvalidContentException(
           switch (headers.exceeded().get()) {
@@ -232,6 +271,9 @@ public final class IncomingMessage implements AutoCloseable {
             case FIELDS -> Fault.TOO_MANY_FIELDS;
             case PARSED_FIELD_BYTES -> Fault.FIELD_TOO_LONG;
           });
+    }
+    if (headers.fault().isPresent()) {
+      throw new InvalidContentException(headers.fault().get());
     }
   }
 
@@ -262,7 +304,6 @@ public final class IncomingMessage implements AutoCloseable {
     if (changed != headers) {
       reserveForHooks(changed.heldBytes());
       headers = changed;
-
       parsedHeaders = Optional.of(seal());
     }
     beginUpload().write(headers.section());
@@ -328,9 +369,11 @@ public final class IncomingMessage implements AutoCloseable {
       ClientInfo clientInfo,
       ClientEnvelope mail,
       String sender,
-      HookDecision hookDecision,
+      HookDecision ofHooks,
       boolean returning)
       throws InvalidContentException, QueueException, HookException {
+    HookDecision hookDecision =
+        provider.isTest() ? ofHooks.with(ProviderInstructions.TEST_MODE) : ofHooks;
     ParsedHeaders messageHeaders = parsedHeaders.orElseThrow();
     Set<String> tags = tags(messageHeaders);
     QueueInstructions instructions =
@@ -373,9 +416,9 @@ public final class IncomingMessage implements AutoCloseable {
             .addAllSubjectWords(SubjectWords.hashes(subject))
             .setNode(context.node())
             .addAllTags(tags)
-            .setMetadata(options.metadata())
+            .setMetadata(provider.options().metadata())
             .setSendAtMillis(sendAtMillis())
-            .setDeliverByMillis(options.deliverByMillis())
+            .setDeliverByMillis(provider.options().deliverByMillis())
             .setBodyHash(ByteString.copyFrom(Base64.getDecoder().decode(scanned.hash())))
             .setBodyForm(form(scanned))
             .setNotify(
@@ -417,6 +460,11 @@ public final class IncomingMessage implements AutoCloseable {
         || tags.stream().anyMatch(tag -> tag.length() > SubmissionOptions.TAG_CHARS_MAX)) {
       throw new InvalidContentException(Fault.INVALID_TAGS);
     }
+    for (String tag : provider.options().tags()) {
+      if (tags.size() < SubmissionOptions.TAGS_MAX) {
+        tags.add(tag);
+      }
+    }
     return tags;
   }
 
@@ -439,8 +487,9 @@ public final class IncomingMessage implements AutoCloseable {
    * is ignored, because the client's clock is probably wrong.
    */
   private long sendAtMillis() {
-    if (options.sendAtMillis() > 0 || !context.scheduleByDate()) {
-      return options.sendAtMillis();
+    long requested = provider.options().sendAtMillis();
+    if (requested > 0 || !context.scheduleByDate()) {
+      return requested;
     }
     Instant now = context.clock().instant();
     return headers

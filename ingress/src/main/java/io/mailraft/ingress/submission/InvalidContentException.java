@@ -2,12 +2,13 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.config.value.ListNames;
 import io.mailraft.config.value.MimeLimits;
+import io.mailraft.mail.InputException;
 
-/** Thrown if the content of a message exceeds a limit. */
+/** Thrown if the content of a message exceeds a limit, or cannot be sent as intended. */
 public final class InvalidContentException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Kind of limit. */
+  /** Kind of fault. */
   public enum Fault {
     /** The message is larger than the limit. */
     TOO_LARGE("the message is too large"),
@@ -24,6 +25,8 @@ public final class InvalidContentException extends Exception {
     MAIL_LOOP("too many Received fields, mail loop"),
     /** The message has more than one From field (RFC 5322 3.6). */
     SEVERAL_FROM_FIELDS("the message has more than one From field"),
+    /** The section is broken, or has an instruction for a provider that cannot be followed. */
+    INVALID_HEADER("the header section is invalid"),
     /** X-Mailraft-Tag has too many tags, or a tag that is too long. */
     INVALID_TAGS(
         "a message can have at most %d tags (X-Mailraft-Tag) with up to %d characters"
@@ -53,7 +56,18 @@ public final class InvalidContentException extends Exception {
     this.fault = fault;
   }
 
-  /** Returns the limit that the content exceeds. */
+  /** Creates an exception with {@link Fault#INVALID_HEADER}. */
+  InvalidContentException(String reason) {
+    super(reason);
+    this.fault = Fault.INVALID_HEADER;
+  }
+
+  /** Creates an exception with {@link Fault#INVALID_HEADER} for an invalid field. */
+  InvalidContentException(InputException cause) {
+    super(cause.getMessage(), cause);
+    this.fault = Fault.INVALID_HEADER;
+  }
+
   public Fault fault() {
     return fault;
   }

@@ -141,6 +141,7 @@ final class MessageInspection implements AutoCloseable {
       return received;
     }
     HeaderSectionFilter changed = new HeaderSectionFilter(context.limits().maxHeaderBytes());
+    changed.continueAfter(received);
     // The filter removes these fields again, and reads their values.
     byte[] removed = parsed.removedFields();
     changed.accept(removed, 0, removed.length);

@@ -9,6 +9,7 @@ import io.mailraft.mail.address.Mailbox;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * the bytes once. Names are compared without the case of ASCII letters.
  */
 public final class HeaderFields implements Iterable<HeaderFields.Field> {
+  private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
+
   private final byte[] section;
   private final int length;
 
@@ -43,6 +46,18 @@ public final class HeaderFields implements Iterable<HeaderFields.Field> {
    */
   public static HeaderFields parse(byte[] section) {
     return new HeaderFields(section, section.length);
+  }
+
+  /** Like {@link #parse}, for a message from a client, which can begin with a byte order mark. */
+  public static HeaderFields ofReceived(byte[] section) {
+    int mark = byteOrderMarkBytes(section, section.length);
+    return parse(mark == 0 ? section : Arrays.copyOfRange(section, mark, section.length));
+  }
+
+  /** Returns the length of the byte order mark of UTF-8 at the start of some bytes; 0 for none. */
+  static int byteOrderMarkBytes(byte[] bytes, int length) {
+    int mark = BYTE_ORDER_MARK.length;
+    return length >= mark && Arrays.equals(bytes, 0, mark, BYTE_ORDER_MARK, 0, mark) ? mark : 0;
   }
 
   /** Field at a position of a section. Offsets are in bytes from the start of the section. */

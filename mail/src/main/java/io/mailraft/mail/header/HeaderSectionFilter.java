@@ -16,10 +16,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Filter of the header section of an incoming message: removes Bcc, Resent-Bcc, X-Sending-Zone and
- * the fields X-Mailraft-Tag, X-Mailraft-Priority and X-Mailraft-Unsubscribe-List, and adds a
- * missing Message-ID and Date. An mbox separator ({@code From a@b.example Sat Jan 3 01:05:34 2026})
- * before the first field is removed.
+ * Filter of the header section of an incoming message: removes Bcc, Resent-Bcc, X-Sending-Zone, the
+ * fields X-Mailraft-Tag, X-Mailraft-Priority and X-Mailraft-Unsubscribe-List, and those of {@link
+ * ProviderField}. Adds a missing Message-ID and Date. A byte order mark and an mbox separator
+ * ({@code From a@b.example Sat Jan 3 01:05:34 2026}) before the first field are removed.
  *
  * <p>The caller passes content to {@link #accept} until the section is {@link #complete}. The rest
  * of the content is the body. {@link #seal} then adds missing fields. After that, {@link #bytes}
@@ -27,7 +27,7 @@ import java.util.UUID;
  *
  * <p>If the section does not end with an empty line, it ends before the first line that is not a
  * header field. That line belongs to the body, and an empty line is inserted before it, as other
- * relays do.
+ * relays do. If that would show a private field, the message has a {@link #fault}.
  *
  * <p>The filter works on lines as they arrive, with the rules of {@link HeaderFields} for names and
  * values. That parser finds the same fields in the stored section.
@@ -96,7 +96,11 @@ public final class HeaderSectionFilter {
   /** Address for a From field that lacks one; empty if the field stays as it is. */
   private Optional<String> author = Optional.empty();
 
-  private boolean firstLineRead;
+  private final BrokenSectionCheck check = new BrokenSectionCheck();
+  private final List<HeaderField> providerFields = new ArrayList<>(0);
+  private boolean removesProviderFields = true;
+  private Optional<String> defaultMessageId = Optional.empty();
+  private int lineCount;
   private int receivedHeaders;
   private boolean automatic;
   private Optional<String> dateValue = Optional.empty();
@@ -129,6 +133,54 @@ public final class HeaderSectionFilter {
   }
 
   /**
+   * Makes it a {@link #fault} if the section is missing, or has a line that is not a field. Must be
+   * called before the content.
+   */
+  public void requireSoundSection() {
+    check.makeStrict();
+  }
+
+  /**
+   * Prepares the filter for a section that hooks have changed. Its fields for providers stay,
+   * because an operator has added them, for example for a smarthost.
+   *
+   * @param received filter that has removed the client's fields
+   */
+  public void continueAfter(HeaderSectionFilter received) {
+    removesProviderFields = false;
+    providerFields.addAll(received.providerFields);
+  }
+
+  /**
+   * Sets the Message-ID for a message that has none.
+   *
+   * @param id id in brackets
+   */
+  public void setDefaultMessageId(String id) {
+    defaultMessageId = Optional.of(id);
+  }
+
+  /** Processes a CR without LF, which the caller has just passed as a space. */
+  public void onBareCr() {
+    check.onBareCr(complete ? Optional.empty() : Optional.of(lineCount + 1));
+  }
+
+  /** Checks the next bytes of the body, which can be the rest of a broken section. */
+  public void checkBody(byte[] block, int offset, int count) {
+    check.search(block, offset, offset + count);
+  }
+
+  /** Returns the reason for which a message with a broken section must be refused. */
+  public Optional<String> fault() {
+    return check.fault();
+  }
+
+  /** Returns the removed fields for providers, with decoded values. Final after {@link #end}. */
+  public List<HeaderField> providerFields() {
+    return List.copyOf(providerFields);
+  }
+
+  /**
    * Processes the next bytes of the content.
    *
    * @return number of bytes that belong to the section; less than {@code count} only if the section
@@ -154,6 +206,7 @@ public final class HeaderSectionFilter {
         return count;
       }
       append(block, position, next - position);
+      check.search(block, position, next);
       position = next;
       if (lineEnds) {
         endLine();
@@ -201,6 +254,18 @@ public final class HeaderSectionFilter {
     return receivedHeaders;
   }
 
+  /** Completes the section if the content has ended within it. */
+  public void end() {
+    if (!complete && length > lineStart) {
+      append("\r\n");
+      endLine();
+    }
+    if (!complete) {
+      endField();
+      complete = true;
+    }
+  }
+
   /**
    * Completes the section and adds Message-ID and Date if they are missing. Must be called after
    * the section is complete or the content has ended.
@@ -209,16 +274,7 @@ public final class HeaderSectionFilter {
    * @param date time of an added Date
    */
   public ParsedHeaders seal(String defaultDomain, Instant date) {
-    if (!complete) {
-      if (length > lineStart) {
-        append("\r\n");
-        endLine();
-      }
-      if (!complete) {
-        endField();
-        complete = true;
-      }
-    }
+    end();
     if (author.isPresent() && fromValue.isEmpty()) {
       fromValue = Optional.of(kept(author.get()));
       append("From: " + author.get() + "\r\n");
@@ -226,7 +282,7 @@ public final class HeaderSectionFilter {
     int fieldsEnd = length;
     if (messageIdValue.isEmpty()) {
       String domain = fromValue.flatMap(FromDomain::of).orElse(defaultDomain);
-      String id = "<" + UUID.randomUUID() + "@" + domain + ">";
+      String id = defaultMessageId.orElseGet(() -> "<" + UUID.randomUUID() + "@" + domain + ">");
       messageIdValue = Optional.of(id);
       append("Message-ID: " + id + "\r\n");
     }
@@ -240,6 +296,7 @@ public final class HeaderSectionFilter {
         messageIdValue.get(),
         subjectValue.orElse(""),
         fromValue,
+        providerFields(),
         new ParsedHeaders.Removed(
             sendingZoneValue, List.copyOf(tagValues), priorityValue, unsubscribeListValue));
   }
@@ -291,26 +348,36 @@ public final class HeaderSectionFilter {
   }
 
   private void endLine() {
+    boolean firstLine = ++lineCount == 1;
+    if (firstLine) {
+      removeByteOrderMark();
+    }
     if (length - lineStart == 2 && section[lineStart] == '\r' && section[lineStart + 1] == '\n') {
       length = lineStart;
       endField();
       complete = true;
+      if (fieldCount == 0) {
+        check.onMissingSection(lineCount);
+      }
       return;
     }
-    boolean firstLine = !firstLineRead;
-    firstLineRead = true;
     if (firstLine && isMboxSeparator()) {
       length = lineStart;
       return;
     }
     boolean folded = HeaderFields.isBlank(section[lineStart]);
     if (folded && fieldStart >= 0) {
+      if (!hasName("bcc") && !hasName("resent-bcc")) {
+        check.onFoldedLine(lineCount, section, lineStart, length);
+      }
       lineStart = length;
       checkField();
       return;
     }
     if (folded || !startsField()) {
       firstBodyLine = Arrays.copyOfRange(section, lineStart, length);
+      check.onInvalidLine(
+          lineCount, firstBodyLine, fieldStart < 0 ? Optional.empty() : Optional.of(field()));
       length = lineStart;
       endField();
       complete = true;
@@ -322,6 +389,18 @@ public final class HeaderSectionFilter {
     lineStart = length;
     fieldCount++;
     checkField();
+  }
+
+  private void removeByteOrderMark() {
+    int mark = HeaderFields.byteOrderMarkBytes(section, length);
+    if (mark > 0) {
+      length -= mark;
+      System.arraycopy(section, mark, section, 0, length);
+      allBytes = 0;
+      for (int i = 0; i < length; i++) {
+        allBytes |= section[i];
+      }
+    }
   }
 
   /** Checks the limits after each line of a field. */
@@ -387,13 +466,24 @@ public final class HeaderSectionFilter {
           case 27 -> processUnsubscribeList();
           default -> false;
         };
-    if (drop) {
+    if (drop || processProviderField()) {
       System.arraycopy(section, lineStart, section, fieldStart, length - lineStart);
       length -= lineStart - fieldStart;
       nextNameEnd -= lineStart - fieldStart;
       lineStart = fieldStart;
     }
     fieldStart = -1;
+  }
+
+  private boolean processProviderField() {
+    if (!removesProviderFields || !ProviderField.isName(section, fieldStart, nameEnd)) {
+      return false;
+    }
+    HeaderFields.Field field = field();
+    String name = kept(field.name());
+    String value = kept(SubjectText.decoded(field.readableValue()));
+    providerFields.add(new HeaderField(kept("the header " + name), name, value, false));
+    return true;
   }
 
   private boolean processDate() {
@@ -416,9 +506,7 @@ public final class HeaderSectionFilter {
     }
     if (author.isPresent() && exceeded.isEmpty()) {
       // One character for each byte, so that a name in an unknown charset stays as it is.
-      String written =
-          new HeaderFields.Field(section, fieldStart, nameEnd, lineStart)
-              .value(StandardCharsets.ISO_8859_1);
+      String written = field().value(StandardCharsets.ISO_8859_1);
       if (written.isEmpty()) {
         return true;
       }
@@ -521,7 +609,12 @@ public final class HeaderSectionFilter {
   }
 
   private String value() {
-    return new HeaderFields.Field(section, fieldStart, nameEnd, lineStart).value();
+    return field().value();
+  }
+
+  /** Returns the field that ends before the current line. */
+  private HeaderFields.Field field() {
+    return new HeaderFields.Field(section, fieldStart, nameEnd, lineStart);
   }
 
   /** Returns the part of a value that stays in memory, and counts it. */

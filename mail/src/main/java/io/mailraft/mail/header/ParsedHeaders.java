@@ -24,6 +24,7 @@ public final class ParsedHeaders implements RoutingHeaders {
   private final String messageId;
   private final String subjectValue;
   private final Optional<String> fromValue;
+  private final List<HeaderField> providerFields;
   private final Removed removed;
 
   /** Values of the fields that are instructions for this relay, and are not stored. */
@@ -38,11 +39,13 @@ public final class ParsedHeaders implements RoutingHeaders {
       String messageId,
       String subjectValue,
       Optional<String> fromValue,
+      List<HeaderField> providerFields,
       Removed removed) {
     this.fields = fields;
     this.messageId = messageId;
     this.subjectValue = subjectValue;
     this.fromValue = fromValue;
+    this.providerFields = providerFields;
     this.removed = removed;
   }
 
@@ -117,7 +120,8 @@ public final class ParsedHeaders implements RoutingHeaders {
   }
 
   /**
-   * Returns the value of the first field for each name. Added and removed fields are not included.
+   * Returns the value of the first field for each name. Added and removed fields are not included,
+   * except those for providers, by which a zone can select its mail.
    */
   @Override
   public Map<String, String> values(Set<String> names) {
@@ -129,6 +133,11 @@ public final class ParsedHeaders implements RoutingHeaders {
       }
       if (values.size() == names.size()) {
         break;
+      }
+    }
+    for (HeaderField field : providerFields) {
+      if (names.contains(field.lowerCaseName())) {
+        values.putIfAbsent(field.lowerCaseName(), field.value());
       }
     }
     return values;

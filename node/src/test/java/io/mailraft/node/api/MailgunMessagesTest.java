@@ -444,7 +444,6 @@ class MailgunMessagesTest {
     "o:deliverytime, 31 Feb 2026 12:00:00 +0000, 'o:deliverytime: must be a date'",
     "o:testmode, perhaps, 'o:testmode: must be yes or no'",
     "h:X-Mailgun-Recipient-Variables, {}, 'h:X-Mailgun-Recipient-Variables: is not supported'",
-    "h:X-Mailgun-Variables, [], 'h:X-Mailgun-Variables: must be a JSON object'",
     "h:Content-Type, text/html, 'h:Content-Type: the header Content-Type is generated'",
     "attachment, text, 'attachment: must be a file'",
     "colour, red, 'colour: is not a supported field'",

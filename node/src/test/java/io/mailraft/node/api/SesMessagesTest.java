@@ -165,7 +165,7 @@ class SesMessagesTest {
         .doesNotContain("X-SES", "raw-bcc");
     JsonNode stored = json(shop.get("/v1/messages/" + id));
     assertThat(stored.get("tags"))
-        .hasToString("[\"ses:configuration-set:news\",\"a:1\",\"b:2\",\"weekly\"]");
+        .hasToString("[\"weekly\",\"ses:configuration-set:news\",\"a:1\",\"b:2\"]");
     assertThat(stored.at("/metadata/user").asInt()).isEqualTo(7);
   }
 
@@ -239,7 +239,7 @@ class SesMessagesTest {
       value = {
         "'Content': {'Template': {'TemplateName': 'a'}} | Content.Template.TemplateName: templates are not",
         "SIMPLE, 'ListManagementOptions': {'TopicName': 'a'} | ListManagementOptions.TopicName: is not supported",
-        "'Content': {'Raw': {'Data': 'YQ=='}} | Content.Raw.Data: has no header fields",
+        "'Content': {'Raw': {'Data': 'YQ=='}} | Content.Raw.Data: line 1 is not a header field",
         "'Content': {} | Content.Simple: is missing",
         "'Content': {'Raw': {'Data': 'a:b'}} | Content.Raw.Data: ",
         "'Content': {'Raw': {'Data': 'YQ=='}}, 'ReplyToAddresses': ['a@example.com'] | ReplyToAddresses[0]: is not supported",

@@ -280,7 +280,7 @@ final class ForeignParsers {
     return List.of(
         ofBytes("header-section", MimeParsers::headerSection)
             .covers(
-                "HeaderSectionFilter FromCompletion ParsedHeaders EditableHeaders FromDomain SubjectText")
+                "HeaderSectionFilter BrokenSectionCheck FromCompletion ParsedHeaders EditableHeaders FromDomain SubjectText")
             .example("From: a@example.com\r\nSubject: =?utf-8?q?a?=\r\n\r\n")
             .special(ADDRESS, "From: …\r\n")
             .special(" (:\r\n", "…", "From …\r\n", "Date: …\r\n", "Subject: …\r\n")
@@ -433,7 +433,8 @@ final class ForeignParsers {
                 "«" + FORM_PART + "\r\nContent-Type: multipart/mixed; boundary=b\r\n\r\n»",
                 FORM_PART + "\r\n\r\n«\r\n--bb»\r\n--b--"),
         ofBytes("mailgun-message", MailgunParsers::message)
-            .covers("MessageForm MailgunOptions MessageDraftBuilder OptionsBuilder")
+            .covers(
+                "MessageForm MailgunOptions MessageDraftBuilder OptionsBuilder ProviderInstructions")
             .refusesWith(InputException.class)
             .example(FORM + "v:a=%41&o:tag=a")
             .special("%&=+[,", FORM + "text=…", FORM + "…", FORM + "h:List-Unsubscribe=…")

@@ -96,7 +96,12 @@ final class AttemptView implements DeliveryAttempt {
       throw new IllegalArgumentException(
           "cannot add a From field to an attempt; change the field at the event headers");
     }
-    fields.forEach(headers::add);
+    fields.forEach((name, value) -> {
+      // The filter of the header section, which removes these fields, has run before the queue.
+      if (!AsciiCase.equal(name, "bcc") && !AsciiCase.equal(name, "resent-bcc")) {
+        headers.add(name, value);
+      }
+    });
   }
 
   @Override

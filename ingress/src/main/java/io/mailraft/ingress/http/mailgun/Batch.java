@@ -251,7 +251,7 @@ final class Batch {
     try {
       MailgunOptions options = options(recipient);
       MessageDraft draft = draft(recipient.mailbox(), substitution(recipient), options, heap);
-      if (options.isTest()) {
+      if (options.isTest(draft.providerFields())) {
         draft.check();
       } else {
         DraftSubmitter.submit(
@@ -332,12 +332,11 @@ final class Batch {
     builder.address(AddressField.BCC, recipient.mailbox());
     MessageDraft draft =
         request.form().summary(builder, options, substitution(recipient), messageId(), heap);
-    if (!options.isTest()) {
+    if (!options.isTest(draft.providerFields())) {
       try (StreamedSubmission submission =
           new StreamedSubmission(
               context, request.client(), options.build(key(recipient, true)), false, heap)) {
-        submission.commitCancelled(
-            draft::writeTo, draft.envelope().orElseThrow(), "not accepted: " + error.message());
+        submission.commitCancelled(draft, "not accepted: " + error.message());
       }
     }
     logs.get(index).onRefused(error);

@@ -105,7 +105,7 @@ final class MessageEndpoints {
     String id = request.messageId(UUID.randomUUID());
     MessageDraft draft =
         request.form().draft(builder, options, UnaryOperator.identity(), id, request.heap());
-    if (options.isTest()) {
+    if (options.isTest(draft.providerFields())) {
       draft.check();
     } else {
       DraftSubmitter.submit(
@@ -139,20 +139,13 @@ final class MessageEndpoints {
     request.form().readOptions(options, request.heap());
     RawMessage message =
         new RawMessage("message", files.getFirst().value().open(), context, request.heap());
-    message.takeInstructions(field -> {
-      boolean isOption = MailgunOptions.isHeader(field.name());
-      if (isOption) {
-        options.header(RawMessage.path(field), field.name(), RawMessage.text(field));
-      }
-      return isOption;
-    });
     String id = message.messageId(request.messageId(UUID.randomUUID()));
     MailEnvelope mail =
         message.envelope(
             request.form().addresses("from", request.heap()).stream().findFirst(),
             to,
             new HeaderEnvelope.Names("from", MessageForm.TO));
-    if (!options.isTest()) {
+    if (!options.isTest(message.providerFields())) {
       message.submit(mail, request.client(), options.build(Optional.empty()), request.log());
     }
     return id;

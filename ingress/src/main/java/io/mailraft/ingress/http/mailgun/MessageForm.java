@@ -12,6 +12,7 @@ import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.http.form.FormField;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
+import io.mailraft.mail.header.ProviderField;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.runtime.task.Turn;
 import java.io.IOException;
@@ -32,6 +33,10 @@ final class MessageForm {
 
   /** Work for a small field, as the length of a text that causes the same work. */
   private static final int FIELD_COST_BYTES = 1 << 10;
+
+  /** Header fields that decide about the event of a recipient who gets no mail. */
+  private static final Set<ProviderField> SUMMARIZED =
+      Set.of(ProviderField.TAG, ProviderField.VARIABLES, ProviderField.TEST_MODE);
 
   private static final CharMatcher DIGIT = CharMatcher.inRange('0', '9');
 
@@ -136,7 +141,8 @@ final class MessageForm {
       } else if (name.equals("subject")
           || AsciiCase.equal(name, "h:from")
           || MailgunOptions.isOption(name)
-          || (name.startsWith("h:") && MailgunOptions.isHeader(name.substring(2)))) {
+          || (name.startsWith("h:")
+              && ProviderField.of(name.substring(2)).filter(SUMMARIZED::contains).isPresent())) {
         try {
           read(field, draft, options, substitution, heap);
         } catch (InputException e) {
@@ -171,7 +177,7 @@ final class MessageForm {
       case "attachment", "inline" -> draft.attachment(attachment(field));
       default -> {
         if (name.startsWith("h:")) {
-          header(draft, options, name.substring(2), text, heap);
+          header(draft, name.substring(2), text, heap);
         } else if (MailgunOptions.isOption(name)) {
           options.field(text.path(), name, text.string(HeaderField.VALUE_CHARS_MAX, heap));
         } else if (name.equals("template") || name.startsWith("t:")) {
@@ -213,19 +219,11 @@ final class MessageForm {
   }
 
   private static void header(
-      MessageDraftBuilder draft,
-      MailgunOptions options,
-      String name,
-      FieldValue field,
-      HeapReservation heap)
+      MessageDraftBuilder draft, String name, FieldValue field, HeapReservation heap)
       throws IOException {
     String value = field.string(HeaderField.VALUE_CHARS_MAX, heap);
-    if (MailgunOptions.isHeader(name)) {
-      options.header(field.path(), name, value.strip());
-    } else {
-      boolean isUnsubscribe = AsciiCase.equal(name, "list-unsubscribe");
-      draft.header(field.path(), name, isUnsubscribe ? withoutMailgunLinks(value) : value);
-    }
+    boolean isUnsubscribe = AsciiCase.equal(name, "list-unsubscribe");
+    draft.header(field.path(), name, isUnsubscribe ? withoutMailgunLinks(value) : value);
   }
 
   /**

@@ -2,10 +2,10 @@ package io.mailraft.ingress.http.resend;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.value.TextForm;
-import io.mailraft.ingress.http.submission.OptionsBuilder;
 import io.mailraft.ingress.http.v1.ApiFieldReader;
 import io.mailraft.ingress.http.v1.SendAt;
 import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.ingress.submission.OptionsBuilder;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.queue.model.RequestKey;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.ses;
 
-import com.google.common.base.Splitter;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.compose.MessageDraftBuilder;
 import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
@@ -12,13 +11,14 @@ import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HeaderEnvelope;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
-import io.mailraft.ingress.http.submission.OptionsBuilder;
 import io.mailraft.ingress.http.submission.RawMessage;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
+import io.mailraft.ingress.submission.OptionsBuilder;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.mail.header.SubjectText;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
@@ -30,9 +30,6 @@ import java.util.Optional;
 
 /** Submitter of the email of one request, in either version of the API. */
 final class SesEmail {
-  /** The name under which SES shows the configuration set among the tags of its events. */
-  private static final String CONFIGURATION_SET = "ses:configuration-set:";
-
   /** The AWS SDKs send one value in all attempts of a call. The second name is that of PHP's. */
   private static final List<String> INVOCATION_ID =
       List.of("amz-sdk-invocation-id", "aws-sdk-invocation-id");
@@ -91,7 +88,11 @@ final class SesEmail {
           addresses(returnPath.or(() -> from).stream().toList()).stream().findFirst();
       RawMessage message =
           new RawMessage(raw.get().path(), base64(raw.get()).open(), context, heap);
-      message.takeInstructions(this::readHeader);
+      for (HeaderFields.Field field : message.headers()) {
+        if (AsciiCase.startsWith(field.name(), "x-")) {
+          readHeader(field.name(), SubjectText.decoded(field.readableValue()));
+        }
+      }
       HeaderEnvelope.Names fields =
           new HeaderEnvelope.Names(
               returnPath.isPresent() ? names.returnPath() : names.from(),
@@ -147,14 +148,7 @@ final class SesEmail {
     for (String tag : request.items(names.tags())) {
       options.tag(names.tags(), text(tag + ".Name") + ":" + text(tag + ".Value"));
     }
-    configurationSet(text("ConfigurationSetName"));
-  }
-
-  /** A configuration set has no effect here, so a long name must not stop the mail. */
-  private void configurationSet(String name) throws InputException {
-    if (!name.isEmpty() && options.accepts(CONFIGURATION_SET + name)) {
-      options.tag("ConfigurationSetName", CONFIGURATION_SET + name);
-    }
+    options.configurationSet(text("ConfigurationSetName"));
   }
 
   /** Returns whether the request has any content. */
@@ -175,9 +169,8 @@ final class SesEmail {
     for (String header : request.items(content + ".Headers")) {
       String name = text(header + ".Name");
       String value = text(header + ".Value");
-      if (!readHeader(header, name, value)) {
-        draft.header(header, name, value);
-      }
+      readHeader(name, value);
+      draft.header(header, name, value);
     }
     for (String file : request.items(content + ".Attachments")) {
       // Base64 gives each reader the same bytes as any other transfer encoding.
@@ -206,39 +199,12 @@ final class SesEmail {
     return value.isPresent() ? value.get().string(HeaderField.VALUE_CHARS_MAX, heap) : "";
   }
 
-  private boolean readHeader(HeaderFields.Field field) throws InputException {
-    return AsciiCase.startsWith(field.name(), "x-")
-        && readHeader(RawMessage.path(field), field.name(), RawMessage.text(field));
-  }
-
-  /** Reads the instructions in a header field. Returns whether the field must be removed. */
-  private boolean readHeader(String path, String name, String value) throws InputException {
+  /** Anymail expects two header fields in events. For SES they are ordinary, with any value. */
+  private void readHeader(String name, String value) {
     switch (AsciiCase.lower(name)) {
-      case "x-ses-configuration-set" -> configurationSet(value);
-      case "x-ses-message-tags" -> {
-        for (String tag : Splitter.on(',').trimResults().omitEmptyStrings().split(value)) {
-          options.tag(path, String.join(":", Splitter.on('=').limit(2).trimResults().split(tag)));
-        }
-      }
-      case "x-ses-source-arn", "x-ses-from-arn", "x-ses-return-path-arn" -> {}
-      case "x-ses-list-management-options" -> throw InputException.field(path, "is not supported");
-      // Anymail expects these two in events. For SES they are ordinary fields, with any value.
-      case "x-tag" -> {
-        if (options.accepts(value)) {
-          options.tag(path, value);
-        }
-        return false;
-      }
-      case "x-metadata" -> {
-        if (OptionsBuilder.parseMetadata(value).isPresent()) {
-          options.metadata(path, value);
-        }
-        return false;
-      }
-      default -> {
-        return false;
-      }
+      case "x-tag" -> options.offerTag(value);
+      case "x-metadata" -> options.offerMetadata(value);
+      default -> {}
     }
-    return true;
   }
 }

@@ -51,11 +51,7 @@ public final class DraftSubmitter {
     }
     try (StreamedSubmission submission =
         new StreamedSubmission(context, client, options, named.isEmpty(), heap)) {
-      if (draft.isRaw()) {
-        submission.copy(draft.rawContent());
-      } else {
-        submission.copy(draft::writeTo);
-      }
+      submission.copy(draft);
       submission.end();
       MailEnvelope mail =
           named.isPresent()

@@ -66,7 +66,9 @@ final class LineEndNormalizer {
 
   private void checkByte(byte b) throws InputException {
     if (b == 0) {
-      throw new InputException(Fault.INVALID_CONTENT, "the message contains a NUL byte");
+      throw new InputException(
+          Fault.INVALID_CONTENT,
+          "the message contains a NUL byte; convert UTF-16 to UTF-8, and encode binary data");
     }
     eightBit |= b < 0;
     atLineStart = false;

@@ -6,9 +6,10 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
+import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
-import io.mailraft.mail.header.SubjectText;
+import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
@@ -16,13 +17,12 @@ import io.mailraft.runtime.memory.HeapReservation;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Complete message from a client, in whose header section the APIs of other providers expect
- * instructions, such as {@code X-Mailgun-Tag}. Only the header section is in memory.
+ * Complete message from a client, whose header section the APIs of other providers read before the
+ * submission. Only the header section is in memory.
  */
 public final class RawMessage {
   private static final int BLOCK_BYTES = 4 << 10;
@@ -35,20 +35,17 @@ public final class RawMessage {
   private final InputStream rest;
 
   /** The header section, and the bytes of the body that were read with it. */
-  private byte[] start;
+  private final byte[] start;
 
-  /** Reader of the instructions in header fields. */
-  @FunctionalInterface
-  public interface Instructions {
-    /** Reads a field, and returns whether it must be removed from the message. */
-    boolean take(HeaderFields.Field field) throws IOException;
-  }
+  private final HeaderFields headers;
+  private final List<HeaderField> providerFields;
+  private Optional<String> defaultId = Optional.empty();
 
   /**
    * Reads the header section of a message. Its lines can end with LF alone.
    *
    * @param path name of the field with the message, for error messages
-   * @throws InputException if the header section is missing or too large
+   * @throws InputException if the header section is missing, broken or too large
    */
   public RawMessage(
       String path, InputStream content, HttpSubmissionContext context, HeapReservation heap)
@@ -58,11 +55,16 @@ public final class RawMessage {
     this.rest = content;
     ByteArrayOutputStream read = new ByteArrayOutputStream();
     HeaderSectionEnd end = new HeaderSectionEnd();
+    HeaderSectionFilter section = new HeaderSectionFilter(context.limits().maxHeaderBytes());
+    section.requireSoundSection();
+    LineEndNormalizer lines =
+        new LineEndNormalizer(context.limits().maxLineBytes(), section::accept);
     byte[] block = new byte[BLOCK_BYTES];
     for (int count = content.read(block); count >= 0; count = content.read(block)) {
       InputException.take(heap, (long) HEAP_PER_BYTE * count, () -> path);
       read.write(block, 0, count);
-      if (end.find(block, 0, count) >= 0) {
+      lines.write(block, 0, count);
+      if (section.fault().isPresent() || end.find(block, 0, count) >= 0) {
         break;
       }
       if (read.size() > context.limits().maxHeaderBytes()) {
@@ -72,20 +74,26 @@ public final class RawMessage {
                 .formatted(path, context.limits().maxHeaderBytes()));
       }
     }
+    section.end();
+    if (section.fault().isPresent()) {
+      throw InputException.field(path, section.fault().get());
+    }
     start = read.toByteArray();
-    if (!headers().iterator().hasNext()) {
+    headers = HeaderFields.ofReceived(start);
+    providerFields = section.providerFields();
+    if (!headers.iterator().hasNext()) {
       throw InputException.field(path, "has no header fields; it must be a complete message");
     }
   }
 
-  /** Returns the name of a header field for error messages. */
-  public static String path(HeaderFields.Field field) {
-    return "the header " + InputException.quoted(field.name());
+  /** Returns the header fields as received. */
+  public HeaderFields headers() {
+    return headers;
   }
 
-  /** Returns the value of a header field, with its encoded words decoded (RFC 2047). */
-  public static String text(HeaderFields.Field field) {
-    return SubjectText.decoded(field.readableValue());
+  /** Returns the header fields for Mailgun and SES. */
+  public List<HeaderField> providerFields() {
+    return providerFields;
   }
 
   /**
@@ -103,25 +111,7 @@ public final class RawMessage {
       // The envelope would also accept a name without brackets.
       var _ = AddressList.parseStrict(names.to(), list, limit);
     }
-    return new HeaderEnvelope(sender, recipients, limit, names).with(headers());
-  }
-
-  private HeaderFields headers() {
-    return HeaderFields.parse(start);
-  }
-
-  /** Passes each header field to a reader, and removes those that the reader has taken. */
-  public void takeInstructions(Instructions instructions) throws IOException {
-    ByteArrayOutputStream kept = new ByteArrayOutputStream(start.length);
-    int copied = 0;
-    for (HeaderFields.Field field : headers()) {
-      if (instructions.take(field)) {
-        kept.write(start, copied, field.start() - copied);
-        copied = field.end();
-      }
-    }
-    kept.write(start, copied, start.length - copied);
-    start = kept.toByteArray();
+    return new HeaderEnvelope(sender, recipients, limit, names).with(headers);
   }
 
   /**
@@ -130,14 +120,8 @@ public final class RawMessage {
    * @param defaultId id in brackets, in ASCII
    */
   public String messageId(String defaultId) {
-    Optional<String> own = headers().value("message-id");
-    if (own.isEmpty()) {
-      ByteArrayOutputStream completed = new ByteArrayOutputStream();
-      completed.writeBytes(("Message-ID: " + defaultId + "\r\n").getBytes(StandardCharsets.UTF_8));
-      completed.writeBytes(start);
-      start = completed.toByteArray();
-    }
-    return own.orElse(defaultId);
+    this.defaultId = Optional.of(defaultId);
+    return headers.value("message-id").filter(id -> !id.isEmpty()).orElse(defaultId);
   }
 
   /**
@@ -161,6 +145,7 @@ public final class RawMessage {
       if (!mail.sender().isEmpty()) {
         submission.completeFrom(mail.sender());
       }
+      defaultId.ifPresent(submission::setDefaultMessageId);
       submission.copy(out -> {
         out.write(start);
         rest.transferTo(out);

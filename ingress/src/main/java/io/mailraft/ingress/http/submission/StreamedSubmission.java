@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.ingress.compose.MailEnvelope;
+import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
@@ -72,11 +73,17 @@ public final class StreamedSubmission implements AutoCloseable {
     // The sender may be known only after the header section, so the envelope follows with the
     // commit.
     this.message = new IncomingMessage(context.context(), context.hostname(), options, heap);
+    message.requireSoundSection();
   }
 
   /** Completes a From field that is missing or has no domain. Must precede the content. */
   void completeFrom(String sender) {
     message.completeFrom(sender);
+  }
+
+  /** Sets the Message-ID, in brackets, for a message that has none. Must precede the content. */
+  void setDefaultMessageId(String id) {
+    message.setDefaultMessageId(id);
   }
 
   /** Writes the next bytes of the message. */
@@ -98,6 +105,21 @@ public final class StreamedSubmission implements AutoCloseable {
       }
     } catch (QueueIOException e) {
       throw e.rejection();
+    }
+  }
+
+  /**
+   * Composes a message, or copies its raw content.
+   *
+   * @throws QueueException if the queue rejects the message
+   * @throws IOException if the message is invalid or cannot be read
+   */
+  void copy(MessageDraft draft) throws IOException, QueueException {
+    message.setProviderFields(draft.providerFields());
+    if (draft.isRaw()) {
+      copy(draft.rawContent());
+    } else {
+      copy(draft::writeTo);
     }
   }
 
@@ -164,7 +186,12 @@ public final class StreamedSubmission implements AutoCloseable {
                   + context.limits().maxReceivedHeaders()
                   + " Received headers",
               e);
-      case SEVERAL_FROM_FIELDS, INVALID_TAGS, INVALID_PRIORITY, INVALID_LIST, NO_UNSUBSCRIBE ->
+      case SEVERAL_FROM_FIELDS,
+          INVALID_HEADER,
+          INVALID_TAGS,
+          INVALID_PRIORITY,
+          INVALID_LIST,
+          NO_UNSUBSCRIBE ->
           new InputException(Fault.INVALID_CONTENT, String.valueOf(e.getMessage()), e);
     };
   }
@@ -179,7 +206,7 @@ public final class StreamedSubmission implements AutoCloseable {
    * {@link #end}.
    */
   public HeaderFields headerFields() {
-    return HeaderFields.parse(headerCopy.toByteArray());
+    return HeaderFields.ofReceived(headerCopy.toByteArray());
   }
 
   /**
@@ -217,15 +244,15 @@ public final class StreamedSubmission implements AutoCloseable {
    * Stores a message whose deliveries are cancelled at once, so that the client gets an event for
    * recipients that were refused. Hooks do not see the message. No content must have been written.
    *
-   * @param mail envelope; its recipients need not be valid
+   * @param draft message; its recipients need not be valid
    * @param reason reason in the event
    */
-  public MessageId commitCancelled(Writer content, MailEnvelope mail, String reason)
+  public MessageId commitCancelled(MessageDraft draft, String reason)
       throws IOException, QueueException {
     message.skipHooks();
-    copy(content);
+    copy(draft);
     end();
-    return commit(mail, DsnOptions.NONE, HookDecision.discarded(reason));
+    return commit(draft.envelope().orElseThrow(), DsnOptions.NONE, HookDecision.discarded(reason));
   }
 
   private MessageId commit(MailEnvelope mail, DsnOptions dsn, HookDecision given)

@@ -116,6 +116,7 @@ public final class ContentScanner {
       onBareNewline();
       count(SPACE.length);
       sink.content(SPACE, 0, SPACE.length);
+      sink.onBareCr();
     }
   }
 

@@ -108,7 +108,8 @@ public final class Reply {
 
   public static final Reply BARE_IN_CONTENT =
       of(550, "5.5.2", "Bare CR or LF in the content, lines must end with CRLF");
-  public static final Reply NUL_IN_CONTENT = of(554, "5.6.0", "NUL in the content");
+  public static final Reply NUL_IN_CONTENT =
+      of(554, "5.6.0", "NUL in the content; convert UTF-16 to UTF-8, and encode binary data");
   public static final Reply LINE_TOO_LONG = of(554, "5.6.0", "Line too long in the content");
   public static final Reply HEADER_TOO_LARGE = of(552, "5.3.4", "Header section too large");
   public static final Reply MAIL_LOOP = of(554, "5.4.6", "Too many Received headers, mail loop");
