@@ -78,6 +78,9 @@ final class RspamdScanner implements Scanner {
       // The exception of the client has no text.
       throw new IOException(
           "cannot connect to " + HttpUrls.withoutCredentials(config.url().toString()), e);
+    } catch (IOException | NumberFormatException e) {
+      Throwable failure = HttpClients.withoutAnswer(e);
+      throw new IOException(failure.getMessage(), failure);
     }
   }
 

@@ -1,7 +1,11 @@
 package io.mailraft.runtime.tls;
 
 import com.google.common.base.Suppliers;
+import com.google.common.base.Throwables;
+import io.mailraft.runtime.task.Failures;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.net.ProxySelector;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -70,6 +74,23 @@ public final class HttpClients {
           if (failure != null) {
             sent.cancel(true);
           }
-        });
+        })
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(withoutAnswer(Failures.unwrap(failure))));
+  }
+
+  /**
+   * Returns a failure of a request that can be logged. The exceptions of the JDK quote an invalid
+   * answer, which can repeat the URL and the secret header fields of the request.
+   */
+  public static Throwable withoutAnswer(Throwable failure) {
+    boolean quotesAnswer =
+        Throwables.getCausalChain(failure).stream()
+            .anyMatch(cause ->
+                cause instanceof ProtocolException
+                    || cause instanceof NumberFormatException
+                    || cause instanceof EOFException
+                    || String.valueOf(cause.getMessage()).startsWith("parsing HTTP/"));
+    return quotesAnswer ? new IOException("the answer is incomplete or not valid HTTP") : failure;
   }
 }
