@@ -76,6 +76,15 @@ final class BoundedAppender extends AsyncAppender {
     }
   }
 
+  /** Runs on the thread that logs, before the message is formatted. */
+  @Override
+  protected void preprocess(ILoggingEvent event) {
+    if (event.getArgumentArray() != null && event.getLoggerName().startsWith("io.mailraft.")) {
+      LogEscaper.escapeFields(event.getMessage(), event.getArgumentArray());
+    }
+    super.preprocess(event);
+  }
+
   private void appendAndWait(ILoggingEvent event) {
     CountDownLatch written = new CountDownLatch(1);
     awaited.put(event, written);

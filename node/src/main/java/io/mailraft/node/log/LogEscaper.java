@@ -1,5 +1,7 @@
 package io.mailraft.node.log;
 
+import org.jspecify.annotations.Nullable;
+
 /** Escaping of untrusted text for text log lines. */
 final class LogEscaper {
   /** Length limit of a value, in characters. Longer values are truncated. */
@@ -45,8 +47,30 @@ final class LogEscaper {
       return;
     }
     to.append('"');
-    append(to, value.toString().replace("\\", "\\\\").replace("\"", "\\\""));
+    append(to, betweenQuotes(value.toString()));
     to.append('"');
+  }
+
+  /**
+   * Replaces the arguments for {@code key={}} and {@code key="{}"} in a message, so that no value
+   * can end its field and add another one.
+   */
+  static void escapeFields(String message, @Nullable Object[] arguments) {
+    int at = message.indexOf("{}");
+    for (int i = 0; at >= 0 && i < arguments.length; i++, at = message.indexOf("{}", at + 2)) {
+      if (message.startsWith("=\"", at - 2)) {
+        arguments[i] = betweenQuotes(String.valueOf(arguments[i]));
+      } else if (message.startsWith("=", at - 1)) {
+        String value = String.valueOf(arguments[i]);
+        if (value.contains("=") || value.contains("\"")) {
+          arguments[i] = '"' + betweenQuotes(value) + '"';
+        }
+      }
+    }
+  }
+
+  private static String betweenQuotes(String value) {
+    return value.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
   private static boolean isSafe(CharSequence text, int at) {

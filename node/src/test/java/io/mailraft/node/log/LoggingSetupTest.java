@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -82,6 +83,27 @@ class LoggingSetupTest {
                 || (c >= 0xd800 && c <= 0xdfff));
     assertThat(line).contains(" INFO  Some 550 no\\r\\n2026").contains("reply=\"550 no\\r\\n");
     assertThat(line).contains("\\\"x\\\" \\ud800\"");
+  }
+
+  @Test
+  void an_argument_cannot_add_a_field_to_a_line() {
+    LoggingEvent event =
+        new LoggingEvent(
+            "fqcn",
+            context.getLogger("io.mailraft.node.Some"),
+            Level.INFO,
+            "added {} by=\"{}\" first={} count={} zones={}",
+            null,
+            new Object[] {"\"it\"", "x\" evil=1\\", "a evil=2", 7, List.of("a", "b")});
+    ListAppender<ILoggingEvent> output = new ListAppender<>();
+    output.start();
+    BoundedAppender appender = new BoundedAppender(context, output, 1, Duration.ofMinutes(1));
+    appender.start();
+    appender.doAppend(event);
+    appender.stop();
+    assertThat(text((LoggingEvent) output.list.getFirst()))
+        .endsWith(
+            " added \"it\" by=\"x\\\" evil=1\\\\\" first=\"a evil=2\" count=7 zones=[a, b]\n");
   }
 
   @Test
