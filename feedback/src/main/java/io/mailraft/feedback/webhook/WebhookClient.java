@@ -70,9 +70,13 @@ public final class WebhookClient implements AutoCloseable {
   /** Requests of all endpoints of accounts at a time, in addition to one for each endpoint. */
   private static final int EXTRA_REQUESTS_MAX = 200;
 
-  /** Beginning of the errors of Netty's native transport. */
-  private static final Pattern SYSTEM_CALL =
-      Pattern.compile("^\\w+\\(\\.\\.\\) failed( with error\\(-?[0-9]+\\))?: ");
+  /**
+   * Parts of errors that accounts must not see or do not need: the system call of Netty's native
+   * transport, and the description of a channel, which has the local address of the node.
+   */
+  private static final Pattern INTERNALS =
+      Pattern.compile(
+          "^\\w+\\(\\.\\.\\) failed( with error\\(-?[0-9]+\\))?: |^expected: .*reason: | ?(\\(channel: )?\\[id: 0x.*");
 
   private static final TextForm SECONDS = TextForm.digits(9);
 
@@ -146,8 +150,7 @@ public final class WebhookClient implements AutoCloseable {
             case ClosedSessionException _ ->
                 "connection closed without a valid response; the header fields of a response can have"
                     + " 8,192 bytes";
-            case null, default ->
-                SYSTEM_CALL.matcher(CertificateProblem.describe(e)).replaceFirst("");
+            case null, default -> INTERNALS.matcher(CertificateProblem.describe(e)).replaceAll("");
           };
     }
     return new WebhookResponse(0, problem, "", Optional.empty(), since(start));

@@ -422,6 +422,19 @@ class WebhookSenderTest {
   }
 
   @Test
+  void the_error_of_a_silent_endpoint_does_not_show_the_address_of_the_node() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      WebhookConfig endpoint = endpoint(URI.create("https://127.0.0.1:" + silent.getLocalPort()));
+      send(endpoint);
+      submit("ann");
+      Await.until(TIMEOUT, "it failed", () -> state(endpoint).orElseThrow().getFailures() > 0);
+      assertThat(state(endpoint).orElseThrow().getError())
+          .contains("timed out")
+          .doesNotContain("127.0.0.1");
+    }
+  }
+
+  @Test
   void status_410_disables_an_endpoint_until_its_url_changes() throws Exception {
     try (WebhookReceiver receiver = new WebhookReceiver()) {
       receiver.script(_ -> Answer.of(410));
