@@ -77,7 +77,8 @@ send_newsletter() {
   local each
   for each in "$@"; do
     in_network curl -sS --fail-with-body --noproxy '*' --max-time 120 -u "api:$api_key" "http://192.0.2.1$each:8080/v3/example.com/messages" \
-      -d from=a@example.com -d to=b@example.net -d to=invalid -d text=attempt-newsletter-1%0A -d recipient-variables='{}' -d o:tag=bulk-email -d v:email-id=1 >/dev/null ||
+      -d from=a@example.com -d to=b@example.net -d to=invalid -d text=attempt-newsletter-1%0A -d recipient-variables='{}' \
+      -d o:tag=bulk-email -d o:tag=ghost-email -d v:email-id=67a1b2c3d4e5f60718293a4b >/dev/null ||
       fail "machine $each did not accept a batch of the Mailgun API"
   done
   echo "accepted attempt-newsletter-1" >>"$work/sent-waiting"

@@ -1,7 +1,9 @@
 package io.mailraft.ingress.compose;
 
 import com.google.common.base.Splitter;
+import com.google.common.net.PercentEscaper;
 import com.google.re2j.Pattern;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.compose.content.ContentAnalysis;
 import io.mailraft.ingress.compose.content.ContentSource;
@@ -36,6 +38,8 @@ final class BodyPartBuilder {
   private static final TextForm TOKEN = TextForm.of("A-Za-z0-9!#$&^_.+-", 1, 127);
 
   private static final Pattern HTML = Pattern.compile("text/html\\b");
+
+  private static final PercentEscaper PARAMETER_ESCAPER = new PercentEscaper("-._", false);
 
   private final PartSpec part;
   private final String type;
@@ -218,7 +222,7 @@ final class BodyPartBuilder {
     return block;
   }
 
-  private ContentType contentType(ContentAnalysis analysis) throws InputException {
+  private ContentType contentType(ContentAnalysis analysis) throws IOException {
     String path = part.path + ".contentType";
     ContentType parsed = parsedType();
     if (parsed.getPrimaryType().equalsIgnoreCase("multipart")) {
@@ -231,8 +235,31 @@ final class BodyPartBuilder {
         && (!analysis.ascii() || parameters.get("charset") != null)) {
       parameters.set("charset", "utf-8");
     }
+    if (parsed.match("text/calendar")) {
+      completeMethod(parameters);
+    }
     parsed.setParameterList(parameters);
     return parsed;
+  }
+
+  /**
+   * Makes the parameter {@code method} equal to that of the calendar (RFC 6047 2.4). An attachment
+   * without the parameter stays a file, which readers do not show as an invitation.
+   */
+  private void completeMethod(ParameterList parameters) throws IOException {
+    Optional<String> given = Optional.ofNullable(parameters.get("method"));
+    if (given.isEmpty() && !disposition.isEmpty()) {
+      return;
+    }
+    Optional<String> own = CalendarMethod.read(part.content.open());
+    if (own.isPresent() && given.isEmpty()) {
+      parameters.set("method", own.get());
+    } else if (own.isPresent() && !AsciiCase.equal(given.get(), own.get())) {
+      throw InputException.field(
+          part.path,
+          "has the method %s, but its content has METHOD:%s; make them equal"
+              .formatted(InputException.quoted(given.get()), own.get()));
+    }
   }
 
   /**
@@ -265,6 +292,10 @@ final class BodyPartBuilder {
   private String filenameParameter(String parameter) {
     if (filename.isEmpty()) {
       return "";
+    }
+    if (HeaderEncoder.isAscii(filename) && filename.contains("=?")) {
+      // Readers decode encoded words also in quotes, so the name gets the encoding of RFC 2231.
+      return ";\r\n\t" + parameter + "*=UTF-8''" + PARAMETER_ESCAPER.escape(filename);
     }
     if (HeaderEncoder.isAscii(filename)) {
       return ";\r\n\t" + parameter + "=" + HeaderEncoder.quoted(filename);

@@ -82,11 +82,15 @@ final class MessageComposer {
     draft.watchHtml.ifPresent(part -> text(part, "text/watch-html; charset=utf-8"));
     draft.amp.ifPresent(part -> text(part, "text/x-amp-html; charset=utf-8"));
     draft.html.ifPresent(part -> text(part, "text/html; charset=utf-8"));
-    draft.calendar.ifPresent(part ->
-        text(
-            part,
-            "text/calendar; charset=utf-8; method="
-                + (part.method.isEmpty() ? "PUBLISH" : part.method)));
+    if (draft.calendar.isPresent()) {
+      PartSpec part = draft.calendar.get();
+      // The builder of the part refuses a method that contradicts the content.
+      String method =
+          part.method.isEmpty()
+              ? CalendarMethod.read(part.content.open()).orElse("PUBLISH")
+              : part.method;
+      text(part, "text/calendar; charset=utf-8; method=" + method);
+    }
     for (PartSpec part : draft.alternatives) {
       alternatives.add(BodyPartBuilder.alternative(part, encoding));
     }

@@ -34,6 +34,10 @@ public final class MessageDraft {
   List<NamedAddress> bcc = new ArrayList<>();
   List<NamedAddress> replyTo = new ArrayList<>();
   String subject = "";
+
+  /** Whether encoded words in the subject (RFC 2047) are meant as such, and not as text. */
+  boolean isSubjectEncoded;
+
   String messageId = "";
   String inReplyTo = "";
   String references = "";
@@ -203,7 +207,10 @@ public final class MessageDraft {
         case "cc" -> addFromHeader(cc, hasCc, field, limit);
         case "bcc" -> addFromHeader(bcc, hasBcc, field, limit);
         case "reply-to" -> addFromHeader(replyTo, hasReplyTo, field, limit);
-        case "subject" -> subject = firstNonEmpty(subject, field.value());
+        case "subject" -> {
+          isSubjectEncoded |= subject.isEmpty();
+          subject = firstNonEmpty(subject, field.value());
+        }
         case "message-id" ->
             messageId = firstNonEmpty(messageId, MessageIds.messageId(field.path(), field.value()));
         case "in-reply-to" ->
@@ -246,7 +253,11 @@ public final class MessageDraft {
     addAddresses(writer, "replyTo", "Reply-To", replyTo);
     add(writer, "inReplyTo", "In-Reply-To", inReplyTo);
     add(writer, "references", "References", references);
-    add(writer, "subject", "Subject", HeaderEncoder.unstructured(subject));
+    add(
+        writer,
+        "subject",
+        "Subject",
+        isSubjectEncoded ? HeaderEncoder.unstructured(subject) : HeaderEncoder.literal(subject));
     add(writer, "messageId", "Message-ID", messageId);
     add(writer, "date", "Date", date);
     priority(writer);

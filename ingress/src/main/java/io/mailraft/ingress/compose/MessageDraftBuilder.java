@@ -103,7 +103,9 @@ public final class MessageDraftBuilder {
     draft.envelopeSender = Optional.of(senders.getFirst().address());
   }
 
+  /** Sets the subject. Mailgun and SES pass encoded words on, so their clients rely on that. */
   public void subject(FieldValue subject) throws IOException {
+    draft.isSubjectEncoded = true;
     int max = MessageDraftReader.SUBJECT_CHARS_MAX;
     draft.subject = HeaderEncoder.text(subject.path(), subject.string(max, heap), max).strip();
   }
@@ -138,7 +140,7 @@ public final class MessageDraftBuilder {
     }
     PartSpec part = new PartSpec(path);
     part.content = file.content();
-    part.filename = PartReader.filename(path, file.filename());
+    part.filename = PartReader.filename(path, SubjectText.decoded(file.filename()));
     part.contentType =
         HeaderEncoder.text(path, file.contentType(), PartReader.TYPE_CHARS_MAX).strip();
     part.cid = file.contentId().isEmpty() ? "" : MessageIds.contentId(path, file.contentId());

@@ -2,7 +2,6 @@ package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.problem.Suggestion;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.compose.content.DataUrl;
 import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.json.JsonReader;
@@ -40,8 +39,6 @@ final class PartReader {
           "cid",
           "headers",
           "raw");
-
-  private static final TextForm METHOD = TextForm.of("A-Za-z-", 1, 40);
 
   private final JsonReader reader;
   private final UnaryOperator<String> standardNames;
@@ -276,7 +273,7 @@ final class PartReader {
 
   private String method() throws IOException {
     String method = shortString(WORD_CHARS_MAX);
-    if (!method.isEmpty() && !METHOD.matches(method)) {
+    if (!method.isEmpty() && !CalendarMethod.FORM.matches(method)) {
       throw reader.invalid(
           InputException.quoted(method) + " is not a calendar method such as REQUEST");
     }

@@ -7,6 +7,9 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.smtp.DsnOptions;
+import jakarta.mail.Message.RecipientType;
+import jakarta.mail.internet.MimeMessage;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -499,6 +502,57 @@ class MessageDraftTest {
     assertThat(text)
         .contains("\nSubject: =?UTF-8?B?" + encoded + "?=\n")
         .contains("\nCc: =?UTF-8?B?" + encoded + "?= <c@b.example>\n");
+  }
+
+  @Test
+  void text_that_looks_like_an_encoded_word_stays_text() throws Exception {
+    String word = "=?utf-8?Q?text?=";
+    byte[] bytes =
+        composer.bytes(
+            json(
+                "'subject': 'Re: W', 'cc': {'name': 'W', 'address': 'c@b.example'}, 'attachments': [{'filename': 'W %.txt', 'content': ''}]"
+                    .replace("W", word)));
+
+    MimeMessage mail = new MimeMessage(null, new ByteArrayInputStream(bytes));
+    assertThat(new String(bytes, StandardCharsets.UTF_8)).doesNotContain(word);
+    assertThat(mail.getSubject()).isEqualTo("Re: " + word);
+    assertThat(mail.getRecipients(RecipientType.CC)).extracting("personal").containsExactly(word);
+    assertThat(mail.getFileName()).isEqualTo(word + " %.txt");
+    assertThat(composer.text(json("'headers': {'Subject': '" + word + "'}")))
+        .contains("Subject: " + word);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "'icalEvent': '%s' | METHOD:REQUEST | REQUEST",
+        "'icalEvent': {'content': '%s'} | method;x=y:Can\\r\\n cel | CANCEL",
+        "'icalEvent': {'content': '%s', 'method': 'reply'} | METHOD:REPLY | REPLY",
+        "'icalEvent': {'content': '%s', 'method': 'reply'} | X-METHOD:ADD | REPLY",
+        "'icalEvent': '%s' | SUMMARY:a\\n METHOD:ADD | PUBLISH",
+        "'alternatives': {'contentType': 'text/calendar', 'content': '%s'} | METHOD:ADD | ADD"
+      },
+      quoteCharacter = '"')
+  void an_event_is_labelled_with_the_method_of_its_content(String part, String line, String method)
+      throws IOException {
+    assertThat(
+            composer.text(
+                json(part.formatted("BEGIN:VCALENDAR\\r\\n" + line + "\\nEND:VCALENDAR"))))
+        .contains("method=" + method + "\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'icalEvent': {'method': 'REQUEST', 'content': 'METHOD:CANCEL'}",
+        "'alternatives': {'contentType': 'text/calendar; method=REQUEST', 'content': 'METHOD:CANCEL'}",
+        "'attachments': {'contentType': 'Text/Calendar; Method=request', 'encoding': 'base64', 'content': 'TUVUSE9EOkNBTkNFTA=='}"
+      })
+  void a_method_that_contradicts_the_content_is_refused(String part) {
+    assertThatThrownBy(() -> composer.text(json(part)))
+        .isInstanceOf(InputException.class)
+        .hasMessageContaining("METHOD:CANCEL");
   }
 
   @Test

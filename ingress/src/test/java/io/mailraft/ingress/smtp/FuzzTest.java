@@ -51,7 +51,7 @@ class FuzzTest {
   };
   private static final String[] CONTENT = {
     "Subject: x\r\n",
-    "Bcc: y@example.net\r\n",
+    "To: y@example.net\r\n",
     "\r\n",
     "text\r\n",
     "..\r\n",

@@ -101,23 +101,34 @@ final class BrokenSectionCheck {
   }
 
   /**
-   * Processes a line that continues a field. Indented source code makes a Bcc field such a line.
-   * Programs that fold a text use one space, and a list of signed fields has no address or has a
-   * semicolon.
+   * Processes a line that continues a field. Indented source code turns a private field into such a
+   * line. Programs that fold a text use one space.
    */
   void onFoldedLine(int line, byte[] bytes, int start, int end) {
     int text = start;
     while (text < end && HeaderFields.isBlank(bytes[text])) {
       text++;
     }
-    if ((text - start > 1 || bytes[start] == '\t')
-        && HeaderFields.isName(bytes, text, Math.min(end, text + "bcc:".length()), "bcc:")) {
-      String value = new String(bytes, text, end - text, StandardCharsets.ISO_8859_1);
-      if (value.indexOf('@') >= 0 && value.indexOf(';') < 0) {
+    boolean isIndented = text - start > 1 || bytes[start] == '\t';
+    if (isIndented
+        && (HeaderFields.isName(bytes, text, Math.min(end, text + "bcc:".length()), "bcc:")
+            || ProviderField.isName(bytes, text, end))) {
+      String field = new String(bytes, text, end - text, StandardCharsets.ISO_8859_1);
+      int colon = field.indexOf(':');
+      if (colon > 0
+          && isPrivate(field.substring(0, colon))
+          && isValue(field.substring(colon + 1))) {
         cause = "line " + line + " is indented, and so continues a field; remove the indentation";
-        refuse("Bcc");
+        refuse(field.substring(0, colon));
       }
     }
+  }
+
+  /** Returns false for the rest of a list of signed fields, like {@code Bcc:Subject; b=...}. */
+  private static boolean isValue(String text) {
+    String value = text.strip();
+    return value.startsWith("{")
+        || (!value.isEmpty() && CharMatcher.anyOf(":;").matchesNoneOf(value));
   }
 
   /**

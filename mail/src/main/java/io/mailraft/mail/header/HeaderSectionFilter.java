@@ -367,7 +367,8 @@ public final class HeaderSectionFilter {
     }
     boolean folded = HeaderFields.isBlank(section[lineStart]);
     if (folded && fieldStart >= 0) {
-      if (!hasName("bcc") && !hasName("resent-bcc")) {
+      // The lines of Bcc are removed, and a signature can name Bcc.
+      if (!hasName("bcc") && !hasName("dkim-signature")) {
         check.onFoldedLine(lineCount, section, lineStart, length);
       }
       lineStart = length;

@@ -124,6 +124,11 @@ public final class HeaderEncoder {
     }
   }
 
+  /** Like {@link #unstructured}, for text that readers must show as it is, whatever it has. */
+  public static String literal(String text) {
+    return isAscii(text) && text.contains("=?") ? asciiWords(text) : unstructured(text);
+  }
+
   /**
    * Encodes a value with URLs, ids or other syntax, without folding. Encoded words are not allowed
    * in these (RFC 2047 5), so other characters in them are encoded as in URLs (RFC 3986 2.1). Only

@@ -193,6 +193,34 @@ class HeaderSectionFilterTest {
         .isEqualTo(FULL + "\r\nno field\r\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DKIM-Signature: h=To:\r\n\tBcc: Subject\r\n\t:Date; b=a\r\n",
+        "ARC-Message-Signature: h=To:\r\n\tX-Mailgun-Tag:Bcc:\r\n\tBcc:Date; i=@a.example\r\n",
+        "Subject: please add\r\n Bcc: a@x.example\r\n",
+        "X-Report: a\r\nb\r\nX-Mailgun-Sid: c\r\n"
+      })
+  void names_of_private_fields_in_ordinary_mail_are_no_fault(String fields) {
+    Sealed sealed = seal(FULL + fields + "\r\nBcc: quoted@x.example\r\n");
+    byte[] body = sealed.body().getBytes(StandardCharsets.ISO_8859_1);
+    sealed.section().checkBody(body, 0, body.length);
+    assertThat(sealed.section().fault()).isEmpty();
+  }
+
+  @Test
+  void an_indented_instruction_is_a_fault() {
+    assertThat(seal(FULL + "    X-Mailgun-Drop-Message: yes\r\n\r\n").section().fault())
+        .hasValueSatisfying(fault -> assertThat(fault).contains("Drop-Message", "line 4"));
+  }
+
+  @Test
+  void zones_can_select_mail_by_the_removed_fields_for_providers() {
+    Sealed sealed = seal(FULL + "X-SES-CONFIGURATION-SET: news\r\n\r\n");
+    assertThat(sealed.stored()).isEqualTo(FULL + "\r\n");
+    assertThat(sealed.headers().values(Set.of("x-ses-configuration-set"))).containsValue("news");
+  }
+
   @Test
   void a_leading_empty_line_or_fold_means_an_empty_header() {
     assertThat(seal("\r\nbody").stored()).startsWith("Message-ID: <").endsWith("+0000\r\n\r\n");

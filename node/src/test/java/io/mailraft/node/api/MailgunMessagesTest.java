@@ -255,31 +255,47 @@ class MailgunMessagesTest {
     return form.with("recipient-variables", variables + "}", "o:tag", id);
   }
 
+  /** Adds the tags of Ghost's newsletters. */
+  private static Forms ofGhost(Forms form) {
+    return form.with("o:tag", "ghost-email", "o:tag", "bulk-email");
+  }
+
   @Test
   void a_batch_that_ghost_repeats_after_an_error_sends_only_the_missing_mail() throws Exception {
     node.setAccount(account("limited", "limited.example"));
     HttpCaller limited = node.http().as("limited");
 
+    String post = "67a1b2c3d4e5f60718293a4b";
     String error =
         error(
-            429,
-            newsletter("limited.example", "post", "first", 8)
-                .with("o:tag", "bulk-email")
-                .post(limited, MESSAGES));
-    int first = stored(limited, "post").size();
+            429, ofGhost(newsletter("limited.example", post, "first", 8)).post(limited, MESSAGES));
+    int first = stored(limited, post).size();
     assertThat(first).isBetween(1, 3);
     assertThat(error).contains("for " + first + " of 8 recipients", "sends only the others");
 
     node.apply(node.document().replace("3/day", "100/day"));
-    // Ghost creates some variables again for each attempt.
-    Forms repeated = newsletter("limited.example", "post", "second", 8).with("o:tag", "bulk-email");
+    // Ghost renders the post, which an editor can change, and its variables for each attempt.
+    Forms repeated =
+        ofGhost(newsletter("limited.example", post, "second", 8)).with("subject", "Edited");
     Await.until(
         TIMEOUT, "the new quota", () -> repeated.post(limited, MESSAGES).statusCode() == 200);
     assertThat(json(200, repeated.post(limited, MESSAGES)))
         .isEqualTo(json(200, repeated.post(limited, MESSAGES)));
-    assertThat(stored(limited, "post").findValuesAsText("recipient"))
+    assertThat(stored(limited, post).findValuesAsText("recipient"))
         .hasSize(8)
         .doesNotHaveDuplicates();
+  }
+
+  /** The Message-ID is a hash of the key. With another key, an upgrade would repeat a batch. */
+  @Test
+  void the_idempotency_key_of_a_newsletter_is_the_same_in_each_version(@TempDir Path directory)
+      throws Exception {
+    Forms batch = ofGhost(newsletter("example.com", "67a1b2c3d4e5f60718293a4d", "a", 1));
+    // The key contains the id of the account, which is random.
+    try (TestNode open = TestNode.in(directory).start()) {
+      assertThat(json(200, batch.post(open.http(), MESSAGES)).get("id").asText())
+          .isEqualTo("<99e6a1e3-8fd6-37b3-aef9-620e63b45af9@mg.example.com>");
+    }
   }
 
   @Test
@@ -287,8 +303,8 @@ class MailgunMessagesTest {
     for (String subject : List.of("a".repeat(9_000), "short", "short")) {
       json(
           200,
-          message("bulk-email")
-              .with("o:tag", "ended", "v:email-id", "ended", "subject", "%recipient.s%")
+          ofGhost(message("ended"))
+              .with("v:email-id", "e".repeat(24), "subject", "%recipient.s%")
               .with("to", "first@example.net, ended@example.net")
               .with("recipient-variables", "{\"ended@example.net\": {\"s\": \"" + subject + "\"}}")
               .post(shop, MESSAGES));
@@ -310,6 +326,67 @@ class MailgunMessagesTest {
     json(200, withoutId.post(shop, MESSAGES));
     json(200, withoutId.post(shop, MESSAGES));
     assertThat(stored(shop, "equal")).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "weekly1, weekly, bulk-email",
+    "weekly2, weekly, ghost-email",
+    "weekly3, 67a1b2c3d4e5f60718293a4c, news"
+  })
+  void a_mailing_that_only_resembles_ghost_is_recognized_by_its_content(
+      String name, String id, String tag) throws Exception {
+    for (String subject : List.of("Week 1", "Week 2", "Week 2")) {
+      json(
+          200,
+          message(name)
+              .with("o:tag", "bulk-email", "o:tag", tag, "v:email-id", id, "subject", subject)
+              .with("to", name + "@example.net", "recipient-variables", "{}")
+              .post(shop, MESSAGES));
+    }
+    assertThat(stored(shop, name).findValuesAsText("subject"))
+        .containsExactlyInAnyOrder("Week 1", "Week 2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"names, Anna, text/plain", "types, Ann, text/csv"})
+  void a_batch_with_another_name_or_type_of_file_is_no_repetition(
+      String tag, String name, String type) throws Exception {
+    for (List<String> values : List.of(List.of("Ann", "text/plain"), List.of(name, type))) {
+      json(
+          200,
+          message(tag)
+              .with("to", values.getFirst() + " <ann2@example.net>", "text", "%recipient_name%")
+              .with("v:email-id", tag, "recipient-variables", "{}")
+              .file("attachment", "a", values.getLast(), new byte[] {'a'})
+              .post(shop, MESSAGES));
+    }
+    assertThat(stored(shop, tag)).hasSize(2);
+  }
+
+  @Test
+  void the_refusal_of_a_large_variable_names_the_limit() throws Exception {
+    assertThat(
+            error(
+                400,
+                newsletter("example.com", "large", "a".repeat(300_000), 1).post(shop, MESSAGES)))
+        .isEqualTo(
+            "recipient-variables: the values of 'large0@example.net' have more than 262144 bytes");
+  }
+
+  @Test
+  void texts_that_a_client_has_encoded_reach_readers_decoded() throws Exception {
+    String word = "=?UTF-8?Q?Gr=C3=BC=C3=9Fe?=";
+    json(
+        200,
+        message("words")
+            .with("to", "words@example.net", "subject", "Re: " + word, "text", "a")
+            .file("attachment", word, "text/plain", new byte[0])
+            .post(shop, MESSAGES));
+
+    MimeMessage mail = parse(node.inbox().awaitTo("words@example.net"));
+    assertThat(mail.getSubject()).isEqualTo("Re: Grüße");
+    assertThat(((Multipart) mail.getContent()).getBodyPart(1).getFileName()).isEqualTo("Grüße");
   }
 
   @Test
@@ -424,11 +501,13 @@ class MailgunMessagesTest {
   void a_batch_that_sends_nothing_fails_unless_it_ends_a_newsletter(String to, int status)
       throws Exception {
     String tag = "nothing" + status;
-    Forms form = message(tag).with("to", to, "v:email-id", tag, "recipient-variables", "{}");
+    Forms form =
+        message(tag)
+            .with("to", to, "v:email-id", "f".repeat(21) + status, "recipient-variables", "{}");
     error(status, form.post(shop, MESSAGES));
     assertThat(stored(shop, tag)).isEmpty();
 
-    json(200, form.with("o:tag", "bulk-email").post(shop, MESSAGES));
+    json(200, ofGhost(form).post(shop, MESSAGES));
     assertThat(stored(shop, tag).findValuesAsText("state")).containsOnly("cancelled");
   }
 
@@ -542,8 +621,8 @@ class MailgunMessagesTest {
     error(403, forged.with("to", "invalid", "recipient-variables", "{}").post(other, path));
     error(
         403,
-        message("bulk-email")
-            .with("to", "invalid", "v:email-id", "1", "recipient-variables", "{}")
+        ofGhost(message("forged"))
+            .with("to", "invalid", "v:email-id", "1".repeat(24), "recipient-variables", "{}")
             .post(other, path));
     error(
         403,

@@ -147,6 +147,7 @@ final class PluginTest {
       for (String name : List.of("ada", "bob", "zone")) {
         assertThat(node.inbox().textsWith("X-For: " + name + "@example.net")).hasSize(1);
       }
+      assertThat(node.inbox().textsWith("hidden@example.net")).isEmpty();
       Await.until(TIMEOUT, "five outcomes", () -> lines(file).size() >= 5);
       assertThat(lines(file))
           .containsExactlyInAnyOrder(

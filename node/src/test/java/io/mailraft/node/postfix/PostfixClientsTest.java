@@ -446,6 +446,13 @@ final class PostfixClientsTest {
         "Content-Length: 6\r\n" + MESSAGE);
     content("resent", "Resent-Bcc: eve@example.net\r\n" + MESSAGE);
     content("mbox-separator", "From ann@example.com Mon Sep 17 00:00:00 2001\r\n" + MESSAGE);
+    content("byte-order-mark", utf8("\ufeff") + MESSAGE);
+    content(
+        "visible-bcc",
+        "X-Name: a\rBcc: b\r\n" + MESSAGE,
+        "X-Name: a\r\nb\r\nBcc: eve@example.net\r\n" + MESSAGE);
+    content("provider-instruction", "X-Mailgun-Require-TLS: yes\r\n" + MESSAGE);
+    content("provider-field", "X-Mailgun-Tag: a\r\n" + MESSAGE);
     content("nul", HEADER + "a\0b\r\n", "X-Name: a\0b\r\n" + MESSAGE);
     content(
         "long-lines",
@@ -464,7 +471,7 @@ final class PostfixClientsTest {
         "line-ends",
         MESSAGE.replace("\r", "") + "\r\n",
         MESSAGE.replace("\r", "\r\r"),
-        "X-Name: a\rBcc: b\r\n" + MESSAGE,
+        "X-Name: a\rX-Other: b\r\n" + MESSAGE,
         "X-Name: a\nFrom: eve@example.com\nSubject: b\n\nText\r\n");
     for (String end :
         List.of("\n.\n", "\n.\r\n", "\r\n.\n", "\r.\r", "\r.\r\n", "\r\n.\r", "\n..\n")) {

@@ -56,10 +56,16 @@ public record FormField(
     return binary();
   }
 
-  /** Adds the names and the value to a hash. The encoding of the form does not change the hash. */
+  /**
+   * Adds the names, the value and the type of a file to a hash. The encoding of the form does not
+   * change the hash.
+   */
   public void addTo(Hasher hash) throws IOException {
     hash.putInt(name.length()).putUnencodedChars(name);
     hash.putInt(filename.length()).putUnencodedChars(filename);
     open().transferTo(Funnels.asOutputStream(hash.putLong(length)));
+    if (!filename.isEmpty()) {
+      hash.putInt(contentType.length()).putUnencodedChars(contentType);
+    }
   }
 }

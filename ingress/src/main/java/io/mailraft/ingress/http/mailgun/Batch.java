@@ -3,6 +3,7 @@ package io.mailraft.ingress.http.mailgun;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftBuilder;
 import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
@@ -47,8 +48,11 @@ import java.util.function.UnaryOperator;
 final class Batch {
   private static final String MAILING_ID = "v:email-id";
 
-  /** The tag of Ghost's newsletters. */
-  private static final String GHOST_TAG = "bulk-email";
+  /** The tags of Ghost's newsletters. */
+  private static final List<String> GHOST_TAGS = List.of("bulk-email", "ghost-email");
+
+  /** Ghost's id of a newsletter, which is an ObjectId. */
+  private static final TextForm GHOST_ID = TextForm.of("0-9a-f", 24, 24);
 
   /** An editor retries a failed newsletter by hand, for example after a weekend. */
   private static final int GHOST_EXTRA_DAYS = 6;
@@ -109,7 +113,7 @@ final class Batch {
     this.variables =
         new RecipientVariables(
             field.value(), field.source().length(), BatchRecipient::key, values, request.heap());
-    this.isOfGhost = hasTag(request, GHOST_TAG);
+    this.isOfGhost = isOfGhost(request);
     this.mailing = mailing(request.form(), isOfGhost);
     this.defaultId =
         request.messageId(
@@ -118,18 +122,26 @@ final class Batch {
                 .orElseGet(UUID::randomUUID));
   }
 
-  private static boolean hasTag(MessageEndpoints.Request request, String tag) throws IOException {
-    for (MessageForm.Field field : request.form().all("o:tag")) {
-      if (field.value().string(WORD_CHARS_MAX, request.heap()).equals(tag)) {
-        return true;
-      }
+  private static boolean isOfGhost(MessageEndpoints.Request request) throws IOException {
+    List<String> ids = values(request, MAILING_ID);
+    return ids.size() == 1
+        && GHOST_ID.matches(ids.getFirst())
+        && values(request, "o:tag").containsAll(GHOST_TAGS);
+  }
+
+  private static List<String> values(MessageEndpoints.Request request, String name)
+      throws IOException {
+    List<String> values = new ArrayList<>();
+    for (MessageForm.Field field : request.form().all(name)) {
+      values.add(field.value().string(WORD_CHARS_MAX, request.heap()));
     }
-    return false;
+    return values;
   }
 
   /**
-   * Ghost's id names one newsletter, whose text and variables can differ between attempts. Other
-   * clients can use one id for many mailings, so all of their fields count.
+   * Ghost's id names one newsletter. Ghost renders it again for each attempt, so its sender,
+   * subject, text and variables can differ. Other clients can use one id for many mailings, so all
+   * of their fields count.
    */
   private static Optional<HashCode> mailing(MessageForm form, boolean isOfGhost)
       throws IOException {
@@ -153,14 +165,19 @@ final class Batch {
     if (mailing.isEmpty()) {
       return Optional.empty();
     }
-    byte[] values = isOfGhost ? new byte[0] : variables.bytes(recipient.key());
+    Hasher values = Hashing.sha256().newHasher();
+    if (!isOfGhost) {
+      values
+          .putBytes(variables.bytes(recipient.key()))
+          .putUnencodedChars(recipient.mailbox().name());
+    }
     // The line ends make the key distinct from those of the header Idempotency-Key.
     String key =
         String.join(
             "\n",
             ofRefusal ? "mailgun refusal" : "mailgun",
             mailing.get().toString(),
-            Hashing.sha256().hashBytes(values).toString(),
+            values.hash().toString(),
             recipient.key());
     return Optional.of(
         RequestKey.of(request.client().user(), key, NO_FINGERPRINT)
@@ -192,7 +209,6 @@ final class Batch {
    */
   private boolean isRestOfMailing() {
     return isOfGhost
-        && mailing.isPresent()
         && refused.size() <= 1
         && refused.values().stream().noneMatch(InputException.class::isInstance);
   }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.compose.content.FieldValue;
 import io.mailraft.mail.InputException;
@@ -81,6 +82,11 @@ final class RecipientVariables {
       if (json.nextToken() != null) {
         throw field.invalid("has unexpected content after the object");
       }
+    } catch (StreamConstraintsException e) {
+      InputException invalid =
+          field.invalid("has a name or a number that is too long, or is nested too deeply");
+      invalid.initCause(e);
+      throw invalid;
     } catch (JsonProcessingException e) {
       String problem = String.valueOf(e.getOriginalMessage()).lines().findFirst().orElse("");
       InputException invalid = field.invalid("is not valid JSON: " + problem);
@@ -113,14 +119,24 @@ final class RecipientVariables {
         continue;
       }
       write(out, "recipient." + name);
-      write(out, value == JsonToken.VALUE_NULL ? "" : json.getText());
+      try {
+        write(out, value == JsonToken.VALUE_NULL ? "" : json.getText());
+      } catch (StreamConstraintsException e) {
+        InputException tooLarge = tooLarge(field, address);
+        tooLarge.initCause(e);
+        throw tooLarge;
+      }
       if (out.size() > RECIPIENT_BYTES_MAX) {
-        throw field.invalid(
-            "the values of %s have more than %d bytes"
-                .formatted(InputException.quoted(address), RECIPIENT_BYTES_MAX));
+        throw tooLarge(field, address);
       }
     }
     return new Range(start, out.size());
+  }
+
+  private static InputException tooLarge(FieldValue field, String address) {
+    return field.invalid(
+        "the values of %s have more than %d bytes"
+            .formatted(InputException.quoted(address), RECIPIENT_BYTES_MAX));
   }
 
   private static void write(DataOutputStream out, String text) throws IOException {

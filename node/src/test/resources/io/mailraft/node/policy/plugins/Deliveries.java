@@ -26,7 +26,7 @@ public final class Deliveries implements Plugin, AttemptHook, OutcomeHook {
 
   @Override
   public Decision attempt(DeliveryAttempt attempt) {
-    attempt.addHeaders(Map.of("X-For", attempt.recipient()));
+    attempt.addHeaders(Map.of("X-For", attempt.recipient(), "Bcc", "hidden@example.net"));
     return switch (attempt.recipient()) {
       case "bounce@example.net" -> Decision.refuse(550, "5.7.1", "not to\r\nthis one");
       case "later@example.net" -> Decision.defer(Duration.ofHours(1));
