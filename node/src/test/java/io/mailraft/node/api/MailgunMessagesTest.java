@@ -292,7 +292,7 @@ class MailgunMessagesTest {
       throws Exception {
     Forms batch = ofGhost(newsletter("example.com", "67a1b2c3d4e5f60718293a4d", "a", 1));
     // The key contains the id of the account, which is random.
-    try (TestNode open = TestNode.in(directory).start()) {
+    try (TestNode open = TestNode.in(directory).start("zones: { default: { $SINK } }")) {
       assertThat(json(200, batch.post(open.http(), MESSAGES)).get("id").asText())
           .isEqualTo("<99e6a1e3-8fd6-37b3-aef9-620e63b45af9@mg.example.com>");
     }
