@@ -41,7 +41,7 @@ networks: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16]
 settings: {}
 
 # First version of the cluster document. After the installation, change the document with "mailraft config apply".
-# If accounts belong to customers, add "untrustedAccounts: true", which sets quotas and refuses private networks.
+# If accounts belong to customers, add "untrustedAccounts: true", which sets quotas and limits each account to its own domains.
 firstDocument:
   zones:
     default: {}

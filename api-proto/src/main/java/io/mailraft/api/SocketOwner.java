@@ -16,14 +16,18 @@ import java.util.stream.Stream;
 /**
  * Lookup of the user that owns the other end of a local TCP connection (Linux). A client that sends
  * a secret to a port of this machine checks the owner first, because any user can listen on the
- * port while the node is down.
+ * port while the node is down. The HTTP listener checks the owner before it shows mail.
  */
 public final class SocketOwner {
   private static final List<Path> TABLES =
       List.of(Path.of("/proc/net/tcp6"), Path.of("/proc/net/tcp"));
 
-  /** Column of a table with the user. */
-  private static final int USER = 7;
+  private static final int STATE_COLUMN = 3;
+  private static final int USER_COLUMN = 7;
+  private static final int INODE_COLUMN = 9;
+
+  /** States of a connection that waits to be accepted: ESTABLISHED and SYN_RECV. */
+  private static final List<String> OPENING_STATES = List.of("01", "03");
 
   /**
    * Number of reads before a connection counts as unknown. The kernel returns a table page by page,
@@ -69,14 +73,23 @@ public final class SocketOwner {
       // right line.
       String ends = " " + local.get() + " " + remote.get() + " ";
       try (Stream<String> lines = Files.lines(table, ISO_8859_1)) {
-        Optional<String> found = lines.filter(line -> line.contains(ends)).findFirst();
+        Optional<String[]> found =
+            lines
+                .filter(line -> line.contains(ends))
+                .map(line -> line.strip().split(" +", INODE_COLUMN + 2))
+                .filter(columns -> !isClosed(columns))
+                .findFirst();
         if (found.isPresent()) {
-          return found.map(
-              line -> Integer.parseUnsignedInt(line.strip().split(" +", USER + 2)[USER]));
+          return found.map(columns -> Integer.parseUnsignedInt(columns[USER_COLUMN]));
         }
       }
     }
     return Optional.empty();
+  }
+
+  /** The kernel lists a socket that its process has closed with the user id of root. */
+  private static boolean isClosed(String[] columns) {
+    return columns[INODE_COLUMN].equals("0") && !OPENING_STATES.contains(columns[STATE_COLUMN]);
   }
 
   /** Formats an end like the kernel: the address as words in native byte order, and the port. */

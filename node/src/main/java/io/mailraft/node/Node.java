@@ -220,7 +220,7 @@ public final class Node implements AutoCloseable {
     this.delivery = createDelivery(context, returnPaths, signingKeys, probes);
     delivery
         .addressCheck()
-        .refusePrivateNetworksIf(
+        .refuseInternalNameServersIf(
             () -> queue.settings().filter(ClusterDocumentSettings::untrustedAccounts).isPresent());
     this.nextHops = new NextHopAdapter(queue, delivery.nextHops(), metrics);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());

@@ -54,6 +54,9 @@ final class ConfigImportCommandTest {
     assertThat(output.resolve("cluster.yaml"))
         .content()
         .contains("# - main.cf:1: virtual_alias_maps");
+    assertThat(output.resolve("mailraft.yaml"))
+        .content()
+        .contains("allowedNetworks", "0.0.0.0/0", "::/0");
   }
 
   @Test

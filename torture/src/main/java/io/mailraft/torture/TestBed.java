@@ -113,7 +113,8 @@ final class TestBed implements AutoCloseable {
    */
   private static String settings(MachineSetup setup, Optional<ApplicationServers> servers) {
     return "queue: { minFreeBytes: 128MiB, snapshotLogBytes: 24MiB }\n"
-        + "delivery: { helo: \"${node}.example\""
+        + "delivery: { helo: \"${node}.example\", allowedNetworks: [%s]"
+            .formatted(setup.sinkRange())
         + servers
             .map(started ->
                 " }\ndns: { servers: [\"%s:%d\"] }\n"

@@ -19,6 +19,7 @@ import io.mailraft.config.zone.WarmUp;
 import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.reach.NoAnswer;
+import io.mailraft.delivery.route.PrivateNetworkReply;
 import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.feedback.webhook.WebhookResponse;
 import io.mailraft.mail.smtp.SmtpReply;
@@ -148,6 +149,7 @@ final class ProblemFinder {
     addSites(views, tally, problems);
     tally.ifPresent(counted -> addDeferred(views, counted, problems));
     queue.assignment().ifPresent(current -> addWarmUps(current.settings(), views, problems));
+    tally.flatMap(PrivateNetworkProblem::find).ifPresent(problems::add);
     tally.flatMap(ProblemFinder::unsigned).ifPresent(problems::add);
     addActions(problems);
     problems.addAll(RateProblems.find(queue, clock.instant()));
@@ -391,6 +393,7 @@ final class ProblemFinder {
                     .mapToLong(host -> count(tally, By.RECEIVER, view.zone(), host))
                     .sum()))
         .filter(site -> site.last().refused() >= REFUSED_MIN)
+        .filter(site -> !PrivateNetworkReply.matches(site.view().lastRefusal()))
         .filter(site -> site.last().refused() > site.last().delivered())
         .filter(site -> site.last().lastMillis() >= recentMillis || site.waiting() > 0)
         .sorted(Comparator.comparingLong((RefusingSite site) -> site.last().refused()).reversed())
@@ -456,6 +459,7 @@ final class ProblemFinder {
     Stream<Problem> ofHosts =
         deferrals(tally, By.RECEIVER)
             .filter(mail -> !mail.name().isEmpty() && !mail.isOfDns())
+            .filter(mail -> !PrivateNetworkReply.matches(mail.part().reply()))
             .filter(mail -> !judged.contains(new ZoneHost(mail.zone(), mail.name())))
             .limit(LISTED_MAX)
             .filter(mail -> !hasAcceptedLast(mail.zone(), mail.name()))

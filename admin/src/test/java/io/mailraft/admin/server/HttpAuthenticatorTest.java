@@ -103,7 +103,7 @@ class HttpAuthenticatorTest {
                 auth,
                 Optional.empty(),
                 HttpConfig.ANONYMOUS_DEFAULT,
-                false,
+                HttpConfig.AnonymousScope.DEFAULT,
                 false,
                 false,
                 Set.of("relay.example"),
@@ -237,7 +237,7 @@ class HttpAuthenticatorTest {
 
   @Test
   void i12_a_hook_for_logins_makes_accounts_required_unless_the_settings_decide() throws Exception {
-    ListenerAuth undecided = new ListenerAuth(false, true, true, true);
+    ListenerAuth undecided = new ListenerAuth(false, true, true, Optional.empty());
     AccessConfig access = AccessFixtures.access(Optional.empty());
     assertThat(get(servers(access, undecided, Optional.empty()), "/who").body())
         .isEqualTo("nobody");

@@ -78,7 +78,7 @@ class HttpGuardTest {
             ListenerAuth.OPTIONAL,
             Optional.empty(),
             HttpConfig.ANONYMOUS_DEFAULT,
-            false,
+            HttpConfig.AnonymousScope.DEFAULT,
             false,
             false,
             Set.of("relay.example"),

@@ -86,7 +86,7 @@ public final class AccessReader {
             required,
             !required && !local && !section.has("required"),
             section.flag("allowPlaintext", plaintext),
-            section.flag("anyDomain", true));
+            Optional.of(section.flag("anyDomain", true)).filter(_ -> section.has("anyDomain")));
     section.end();
     if (auth.required()
         && !auth.allowPlaintext()

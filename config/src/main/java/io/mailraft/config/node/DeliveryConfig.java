@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param receivers settings for receivers where the cluster document has none
  * @param refusedNetworks networks to which mail is not delivered if an MX record leads there, in
  *     addition to loopback and link-local networks
+ * @param allowedNetworks private networks to which MX records and address literals may lead
  * @param authorities PEM file with the certificate authorities of remote hosts; empty for those of
  *     the Java runtime
  */
@@ -21,9 +22,11 @@ public record DeliveryConfig(
     Optional<String> helo,
     ReceiverSettings receivers,
     List<Cidr> refusedNetworks,
+    List<Cidr> allowedNetworks,
     Optional<Path> authorities) {
 
   public DeliveryConfig {
     refusedNetworks = List.copyOf(refusedNetworks);
+    allowedNetworks = List.copyOf(allowedNetworks);
   }
 }

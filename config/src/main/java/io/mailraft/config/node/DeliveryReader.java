@@ -32,6 +32,7 @@ public final class DeliveryReader {
             section.value("helo", HostNames::parse),
             ReceiverSettings.read(section, ReceiverKey.OF_NODE),
             section.list("refusedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
+            section.list("allowedNetworks", List.of(), NETWORKS_MAX, Cidr::parse),
             section.value("authorities", ClusterReader::readableFile));
     section.end();
     return delivery;

@@ -19,8 +19,7 @@ import java.util.Set;
  * @param auth authentication of clients
  * @param tls certificate and key; if set, the listener accepts HTTPS only
  * @param anonymous rights of clients without an account, for messages without an owner
- * @param anonymousBeyondLoopback whether clients on other machines have these rights, too; only if
- *     the settings name the rights
+ * @param anonymousScope which clients have these rights
  * @param hideClientAddress whether the Received header of messages omits the address of the client
  * @param scheduleByDate whether a message with a Date in the future is sent at that time
  * @param names host names, in lower case, that clients without an account may use in the Host field
@@ -36,7 +35,7 @@ public record HttpConfig(
     ListenerAuth auth,
     Optional<ListenerCertificate> tls,
     Set<AccessRight> anonymous,
-    boolean anonymousBeyondLoopback,
+    AnonymousScope anonymousScope,
     boolean hideClientAddress,
     boolean scheduleByDate,
     Set<String> names,
@@ -49,6 +48,16 @@ public record HttpConfig(
   /** Default rights of clients without an account. */
   public static final Set<AccessRight> ANONYMOUS_DEFAULT =
       Set.of(AccessRight.SEND, AccessRight.READ);
+
+  /** Clients that have rights without an account. */
+  public enum AnonymousScope {
+    /** Clients on loopback can send. Only root and the user of the node have the other rights. */
+    DEFAULT,
+    /** All clients on loopback, because the settings have {@code loopbackRights}. */
+    LOOPBACK,
+    /** All allowed clients, because the settings have {@code anonymous}. */
+    ALL
+  }
 
   public HttpConfig {
     allow = List.copyOf(allow);
@@ -73,7 +82,7 @@ public record HttpConfig(
         ListenerAuth.OPTIONAL,
         tls,
         ANONYMOUS_DEFAULT,
-        false,
+        AnonymousScope.DEFAULT,
         false,
         false,
         Set.of(),

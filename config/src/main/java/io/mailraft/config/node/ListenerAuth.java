@@ -1,5 +1,7 @@
 package io.mailraft.config.node;
 
+import java.util.Optional;
+
 /**
  * Authentication settings of a listener.
  *
@@ -9,15 +11,20 @@ package io.mailraft.config.node;
  *     loopback if {@code required} is not set
  * @param allowPlaintext whether passwords are accepted without TLS; by default on loopback only
  * @param anyDomain whether clients without an account can use sender domains that are reserved for
- *     accounts
+ *     accounts; if empty, they can unless the cluster has {@code untrustedAccounts}
  */
 public record ListenerAuth(
-    boolean required, boolean requiredWithHook, boolean allowPlaintext, boolean anyDomain) {
+    boolean required,
+    boolean requiredWithHook,
+    boolean allowPlaintext,
+    Optional<Boolean> anyDomain) {
   /** Authentication is optional and allowed without TLS. */
   public static final ListenerAuth OPTIONAL = new ListenerAuth(false, true);
 
-  /** Creates settings that trust clients without an account with all sender domains. */
+  /**
+   * Creates settings that have the default for the sender domains of clients without an account.
+   */
   public ListenerAuth(boolean required, boolean allowPlaintext) {
-    this(required, false, allowPlaintext, true);
+    this(required, false, allowPlaintext, Optional.empty());
   }
 }

@@ -2,6 +2,7 @@ package io.mailraft.config.node;
 
 import com.google.re2j.Pattern;
 import io.mailraft.config.address.MailAddress;
+import io.mailraft.config.node.HttpConfig.AnonymousScope;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
@@ -207,7 +208,7 @@ public final class ListenerReader {
             auth,
             tls,
             anonymousRights(section),
-            section.has("anonymous"),
+            anonymousScope(section),
             section.flag("hideClientAddress", false),
             section.flag("scheduleByDate", false),
             hostNames(section, smtp),
@@ -228,6 +229,13 @@ public final class ListenerReader {
     return Set.copyOf(
         section.list(
             "anonymous", onLoopback, AccessRight.values().length, ListenerReader::anonymousRight));
+  }
+
+  private static AnonymousScope anonymousScope(YamlSection section) {
+    if (section.has("anonymous")) {
+      return AnonymousScope.ALL;
+    }
+    return section.has("loopbackRights") ? AnonymousScope.LOOPBACK : AnonymousScope.DEFAULT;
   }
 
   private static AccessRight anonymousRight(String text) {
@@ -284,10 +292,10 @@ public final class ListenerReader {
                 allow,
                 false,
                 proxies,
-                new ListenerAuth(true, false, true, false),
+                new ListenerAuth(true, false, true, Optional.of(false)),
                 tls,
                 Set.of(),
-                false,
+                AnonymousScope.DEFAULT,
                 http.hideClientAddress(),
                 http.scheduleByDate(),
                 http.names(),

@@ -107,6 +107,7 @@ final class ConfigMappingTest {
           maxMessagesPerConnection: 8
           maxRecipientsPerTransaction: 9
           refusedNetworks: [198.51.100.0/24]
+          allowedNetworks: [10.1.0.0/16]
         queue:
           submitTimeout: 10s
           uploadTimeout: 11s
@@ -188,7 +189,7 @@ final class ConfigMappingTest {
                 new ListenerAuth(false, true),
                 Optional.of(new ListenerCertificate.Files(certificate, key)),
                 Set.of(AccessRight.READ),
-                true,
+                HttpConfig.AnonymousScope.ALL,
                 true,
                 true,
                 Set.of("relay.example", "mx.example", LocalHostName.get().toLowerCase(Locale.ROOT)),
@@ -239,6 +240,7 @@ final class ConfigMappingTest {
                     .with(ReceiverKey.MAX_MESSAGES_PER_CONNECTION, 8)
                     .with(ReceiverKey.MAX_RECIPIENTS_PER_TRANSACTION, 9),
                 List.of(Cidr.parse("198.51.100.0/24")),
+                List.of(Cidr.parse("10.1.0.0/16")),
                 Optional.empty()));
     assertThat(config.queue())
         .isEqualTo(

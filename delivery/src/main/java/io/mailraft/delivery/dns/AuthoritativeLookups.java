@@ -172,8 +172,7 @@ public final class AuthoritativeLookups {
           if (answer instanceof Answer.Found found) {
             InetAddress address =
                 DnsAddresses.of(found.records().getFirst().rdataToWireCanonical());
-            // The name server of a domain can run on the machine of a node.
-            if (address.isLoopbackAddress() || addresses.refusal(address).isEmpty()) {
+            if (addresses.allowsNameServer(address)) {
               SimpleResolver client = new SimpleResolver(address);
               client.setTCP(true);
               client.setTimeout(TIMEOUT.multipliedBy(2));

@@ -152,7 +152,11 @@ public final class DeliveryEngine implements AutoCloseable {
     this.background =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("delivery-dns-", 0).factory());
     this.dns = new DnsResolver(settings.dns(), background);
-    this.addresses = new AddressCheck(settings.loopbackMx(), settings.delivery().refusedNetworks());
+    this.addresses =
+        new AddressCheck(
+            settings.loopbackMx(),
+            settings.delivery().refusedNetworks(),
+            settings.delivery().allowedNetworks());
     this.stsPolicies =
         new StsPolicies(
             dns,

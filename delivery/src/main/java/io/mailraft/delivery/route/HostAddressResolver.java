@@ -177,22 +177,34 @@ public final class HostAddressResolver {
         }
       }
       allowed = found.stream().filter(address -> check.refusal(address).isEmpty()).toList();
-      if (allowed.isEmpty()) {
-        // Senders read the reply, and must not learn internal addresses.
-        InetAddress first = found.getFirst();
-        LOG.info("host refused host={} address={}", host.name(), text(first));
-        return unusable(
-            554, "5.4.6", "Host %s %s".formatted(host.name(), check.refusal(first).orElseThrow()));
-      }
     }
     List<InetAddress> reached = allowed.stream().filter(reaches).toList();
-    if (reached.isEmpty()) {
-      return new Result.Unusable(
-          SmtpReply.of(
-              451, "4.4.4", "No local address of the address family of host " + host.name()),
-          true);
+    if (!reached.isEmpty()) {
+      return new Result.Usable(reached, canonical, authenticated);
     }
-    return new Result.Usable(reached, canonical, authenticated);
+    Optional<InetAddress> unlisted =
+        found.stream().filter(address -> !site.fixed() && isUnlisted(address)).findFirst();
+    if (unlisted.isPresent()) {
+      logRefusal(host, unlisted.get());
+      return new Result.Unusable(PrivateNetworkReply.of(host.name()), !allowed.isEmpty());
+    }
+    if (allowed.isEmpty()) {
+      logRefusal(host, found.getFirst());
+      String reason = check.refusal(found.getFirst()).orElseThrow().text();
+      return unusable(554, "5.4.6", "Host %s %s".formatted(host.name(), reason));
+    }
+    return new Result.Unusable(
+        SmtpReply.of(451, "4.4.4", "No local address of the address family of host " + host.name()),
+        true);
+  }
+
+  private boolean isUnlisted(InetAddress address) {
+    return check.refusal(address).equals(Optional.of(AddressCheck.Refusal.PRIVATE_NETWORK));
+  }
+
+  /** Only the log has the address, because senders read the reply. */
+  private static void logRefusal(Route.Host host, InetAddress address) {
+    LOG.info("host refused host={} address={}", host.name(), text(address));
   }
 
   private static Result unusable(int code, String enhanced, String text) {

@@ -148,7 +148,7 @@ final class StsPolicyFetcher implements AutoCloseable {
         List.of(dns.lookup(host, Type.A), dns.lookup(host, Type.AAAA))) {
       int countMax = allowed.size() + ADDRESSES_MAX;
       for (InetAddress address : DnsAddresses.in(lookup.get())) {
-        Optional<String> refusal = check.refusal(address);
+        Optional<String> refusal = check.refusal(address).map(AddressCheck.Refusal::text);
         if (refusal.isPresent()) {
           problem = "host " + host + " [" + address.getHostAddress() + "] " + refusal.get();
         } else if (allowed.size() < countMax) {

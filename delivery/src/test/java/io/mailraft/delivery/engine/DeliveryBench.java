@@ -70,6 +70,7 @@ public final class DeliveryBench {
                 .with(ReceiverKey.MAX_MESSAGES_PER_CONNECTION, 100)
                 .with(ReceiverKey.MAX_RECIPIENTS_PER_TRANSACTION, 50),
             List.of(),
+            List.of(),
             Optional.empty());
     DeliverySettings settings =
         new DeliverySettings(

@@ -41,7 +41,7 @@ final class StsPoliciesTest {
   private final FakeDnsServer dns = FakeDnsServer.start().address("mta-sts." + DOMAIN, "127.0.0.1");
   private final Store store = new Store();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private AddressCheck addresses = new AddressCheck(true, List.of());
+  private AddressCheck addresses = new AddressCheck(true, List.of(), List.of());
   private Instant now = Instant.parse("2026-12-01T00:00:00Z");
 
   StsPoliciesTest() throws IOException {}
@@ -128,9 +128,9 @@ final class StsPoliciesTest {
   void a_policy_host_on_this_machine_or_in_a_refused_network_gets_no_request() throws Exception {
     publish("1");
     host.policy(DOMAIN, ENFORCE);
-    addresses = new AddressCheck(false, List.of());
+    addresses = new AddressCheck(false, List.of(), List.of());
     assertThat(found()).isEmpty();
-    addresses = new AddressCheck(true, List.of(Cidr.parse("127.0.0.0/8")));
+    addresses = new AddressCheck(true, List.of(Cidr.parse("127.0.0.0/8")), List.of());
     assertThat(found()).isEmpty();
     assertThat(host.requests()).isZero();
   }

@@ -22,6 +22,8 @@ import java.util.function.Supplier;
  * Rights of a client that submits mail.
  *
  * @param maySend whether the client can submit mail at all
+ * @param trustedByDefault whether the client has no account, and its listener has no setting for
+ *     its domains. With {@code untrustedAccounts}, such a client cannot use those of accounts
  * @param isLoginValid returns whether the account and its key are still as at the login
  * @param reserved returns the domains and zones that accounts have now; empty before the node has
  *     read them
@@ -30,18 +32,21 @@ public record SenderRights(
     boolean maySend,
     AccountLimits limits,
     Optional<Account> account,
+    boolean trustedByDefault,
     BooleanSupplier isLoginValid,
     Supplier<Optional<Reservations>> reserved) {
   /** No right to send. */
   public static final SenderRights NONE =
-      new SenderRights(false, AccountLimits.NONE, Optional.empty(), () -> true, Optional::empty);
+      new SenderRights(
+          false, AccountLimits.NONE, Optional.empty(), false, () -> true, Optional::empty);
 
   /** Rights of the node itself. */
   public static final SenderRights UNLIMITED = trusted(() -> Optional.of(Reservations.NONE));
 
   /** Returns the rights of an operator on the admin port. */
   public static SenderRights trusted(Supplier<Optional<Reservations>> reserved) {
-    return new SenderRights(true, AccountLimits.ANY_DOMAIN, Optional.empty(), () -> true, reserved);
+    return new SenderRights(
+        true, AccountLimits.ANY_DOMAIN, Optional.empty(), false, () -> true, reserved);
   }
 
   /** Returns the rights of an account. */
@@ -51,6 +56,7 @@ public record SenderRights(
         account.has(AccessRight.SEND),
         account.limits(),
         Optional.of(account),
+        false,
         isLoginValid,
         reserved);
   }
@@ -60,8 +66,9 @@ public record SenderRights(
       boolean maySend, ListenerAuth listener, Supplier<Optional<Reservations>> reserved) {
     return new SenderRights(
         maySend && !listener.required(),
-        listener.anyDomain() ? AccountLimits.ANY_DOMAIN : AccountLimits.NONE,
+        listener.anyDomain().orElse(true) ? AccountLimits.ANY_DOMAIN : AccountLimits.NONE,
         Optional.empty(),
+        listener.anyDomain().isEmpty(),
         () -> true,
         reserved);
   }
@@ -71,8 +78,12 @@ public record SenderRights(
   }
 
   /** Returns whether no sender domain is refused. */
-  boolean allowsAllDomains() {
-    return limits.anyDomain() && limits.keyDomains().isEmpty();
+  boolean allowsAllDomains() throws QueueException {
+    return limits.anyDomain() && limits.keyDomains().isEmpty() && !excludesCustomers();
+  }
+
+  private boolean excludesCustomers() throws QueueException {
+    return trustedByDefault && reservedNow().document().untrustedAccounts();
   }
 
   /** Returns whether the client can send mail that gets no bounces, and thus hides its results. */
@@ -102,6 +113,11 @@ public record SenderRights(
       return Right.GRANTED;
     }
     if (!limits.anyDomain()) {
+      return Right.NONE;
+    }
+    // Receivers could read an invalid domain as that of a customer.
+    if (excludesCustomers()
+        && (domain.isEmpty() || found.filter(owned -> !owned.isOfOperator()).isPresent())) {
       return Right.NONE;
     }
     // A session of an operator has no credential, and no account whose rights could be read later.

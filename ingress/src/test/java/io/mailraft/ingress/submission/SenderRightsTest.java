@@ -148,7 +148,7 @@ class SenderRightsTest {
     SenderRights rights =
         SenderRights.withoutAccount(
             maySend,
-            new ListenerAuth(required, false, true, anyDomain),
+            new ListenerAuth(required, false, true, Optional.of(anyDomain)),
             () -> Optional.of(RESERVED));
     assertThat(refusal(rights, "a@bank.example", "a@bank.example")).isEqualTo(refusal);
   }

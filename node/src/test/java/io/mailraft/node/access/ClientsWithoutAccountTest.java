@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.ExternalAddress;
@@ -19,8 +21,10 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +87,77 @@ class ClientsWithoutAccountTest {
       int http = node.http().port();
       assertThat(status(PROXY, http, SEND, "X-Forwarded-For: 192.0.2.7")).isEqualTo(415);
       assertThat(status(PROXY, http, READ, "X-Forwarded-For: 192.0.2.7")).isEqualTo(403);
+    }
+  }
+
+  /** Runs curl as a user of this machine, and returns the bodies, each with its status. */
+  private static String curl(String user, String... arguments) throws Exception {
+    List<String> command = new ArrayList<>(List.of("runuser", "-u", user, "--", "curl", "-sSg"));
+    command.addAll(List.of("--noproxy", "*", "--max-time", "60", "-w", "status=%{http_code}\n"));
+    command.addAll(List.of(arguments));
+    Process curl = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(curl.getInputStream().readAllBytes(), US_ASCII);
+    assertThat(curl.waitFor()).as(output).isZero();
+    return output;
+  }
+
+  @Test
+  @Needs({Prerequisite.ROOT, Prerequisite.CURL})
+  void i12_by_default_other_local_users_can_send_but_not_read() throws Exception {
+    int port = FreePorts.free(1).getFirst();
+    String settings =
+        """
+        node: { dataDir: "%s" }
+        cluster: { peers: { n1: "127.0.0.1:%d" }, shards: 1 }
+        admin: { $LISTEN }
+        smtp: { $LISTEN }
+        http: { listen: "[::]:%d", allow: [127.0.0.0/8, "::1"] }
+        zones: { default: { $SINK } }
+        """
+            .formatted(directory.resolve("data"), FreePorts.free(1).getFirst(), port);
+    try (TestNode node = TestNode.in(directory).open(settings).start()) {
+      String url = node.http().url();
+      String mail =
+          "{'from': 'a@example.com', 'to': 'b@example.net', 'text': 'reset', 'sendAt': '1d'}";
+      String id = Provider.json(node.http().post("/v1/messages", mail)).get("id").asText();
+      assertThat(curl("nobody", "--json", mail.replace('\'', '"'), url + "/v1/messages"))
+          .contains("status=202");
+      for (String base : List.of(url, "http://[::1]:" + port)) {
+        for (String version : List.of("--http1.1", "--http2", "--http2-prior-knowledge")) {
+          String fetch = base + "/fetch/" + id;
+          assertThat(curl("root", version, fetch)).contains("reset", "status=200");
+          assertThat(curl("nobody", version, fetch))
+              .contains("only root and the user of the node", "status=403");
+        }
+      }
+      assertThat(curl("nobody", url + "/v1/events")).contains("status=403");
+      // All these requests use one connection.
+      String[] reads =
+          Stream.of(
+                  "/v1/messages",
+                  "/v1/messages/" + id,
+                  "/v1/suppressions",
+                  "/message/" + id,
+                  "/queued/deferred/default",
+                  "/counter/zone/default",
+                  "/zones",
+                  "/suppressionlist",
+                  "/emails",
+                  "/emails/" + id,
+                  "/v3/example.com/events",
+                  "/v2/email/suppression/addresses")
+              .map(path -> url + path)
+              .toArray(String[]::new);
+      assertThat(curl("nobody", reads).split("status=403", -1)).hasSize(reads.length + 1);
+      assertThat(curl("root", reads).split("status=200", -1)).hasSize(reads.length + 1);
+    }
+  }
+
+  @Test
+  @Needs({Prerequisite.ROOT, Prerequisite.CURL})
+  void i12_rights_that_the_settings_name_apply_to_all_local_users() throws Exception {
+    try (TestNode node = startWithHttp("loopbackRights: [read]")) {
+      assertThat(curl("nobody", node.http().url() + "/v1/messages")).contains("status=200");
     }
   }
 

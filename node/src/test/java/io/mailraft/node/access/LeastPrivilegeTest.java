@@ -22,6 +22,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -51,9 +52,6 @@ class LeastPrivilegeTest {
                     + """
                     consoleListener: { $LISTEN }
                     console: { passwords: false }
-                    zones:
-                      default: { $SINK }
-                      direct: { recipientDomains: [db.corp.example] }
                     """);
     provider = new Provider(node);
     operator =
@@ -369,10 +367,46 @@ class LeastPrivilegeTest {
       assertThat(session.command("MAIL FROM:<a@stranger.example> SIZE=30000000").code())
           .isEqualTo(552);
     }
-    node.dns().address("db.corp.example", "10.1.2.3");
-    String id = SmtpSender.id(smtp.send("a@stranger.example", "a@db.corp.example", "Subject: x"));
-    node.awaitTimeline(id, "is in a refused network");
-    assertThat(node.timeline(id)).doesNotContain("10.1.2.3");
+  }
+
+  @Test
+  void i12_a_client_without_an_account_cannot_use_the_domain_of_a_customer() throws Exception {
+    node.setAccount(account("victim", "victim.example"));
+    node.addDomain("operator.example");
+    SmtpSender smtp = node.smtp();
+    String to = "ada@example.net";
+    for (String forged : List.of("ceo@victim.example", "ceo@mail.VICTIM.example")) {
+      assertThat(smtp.send(forged, to, "From: a@operator.example").code()).isEqualTo(550);
+      for (String sender : List.of("", "a@operator.example")) {
+        for (String field : List.of("From: ", "Sender: ", "From: a@operator.example, ")) {
+          assertThat(smtp.send(sender, to, field + forged).text()).contains("reserved");
+        }
+      }
+    }
+    assertThat(smtp.send("", to, "From: ceo@victim.example x").text()).contains("invalid domain");
+    assertThat(send(node.http(), "victim.example", "").statusCode()).isEqualTo(403);
+
+    for (String own : List.of("a@operator.example", "a@host.example")) {
+      assertThat(smtp.send(own, to, "From: " + own).code()).isEqualTo(250);
+    }
+    assertThat(smtp.send("root", to, "From: root (Cron Daemon)").code()).isEqualTo(250);
+  }
+
+  @Test
+  void i12_waiting_mail_without_an_account_gets_no_signature_of_a_later_customer()
+      throws Exception {
+    String id = id(send(node.http(), "later.example", LATER));
+    String own = id(send(node.http(), "own.example", LATER));
+    node.setAccount(account("later", "later.example"));
+    for (String domain : List.of("later.example", "own.example")) {
+      node.addDkimKey(domain, "s1", Base64.getEncoder().encodeToString(new byte[32]));
+    }
+    for (String each : List.of(id, own)) {
+      json(
+          operator.send("PATCH", "/v1/messages/" + each, "{\"sendAt\": \"2020-01-01T00:00:00Z\"}"));
+    }
+    assertThat(Provider.signers(node.inbox().awaitWith(own))).containsExactly("own.example");
+    assertThat(Provider.signers(node.inbox().awaitWith(id))).isEmpty();
   }
 
   @Test

@@ -48,6 +48,11 @@ public final class ImportedSettings {
     return cluster;
   }
 
+  /** Lets MX records lead into all private networks, as other servers do. */
+  void allowPrivateNetworks() {
+    node.set(List.of("0.0.0.0/0", "::/0"), "delivery", "allowedNetworks");
+  }
+
   /** Adds a source to the pool of a zone. */
   void addSource(String zone, Map<String, Object> source) {
     cluster.add(source, "zones", zone, "pool");

@@ -28,6 +28,7 @@ final class PostfixDelivery {
     if (!helo.contains(PostfixDefaults.MACHINE) && !helo.isEmpty()) {
       result.node().set(helo, "delivery", "helo");
     }
+    result.allowPrivateNetworks();
     retries();
     timeout("smtp_helo_timeout", "greetingTimeout");
     timeout("smtp_data_init_timeout", "dataStartTimeout");

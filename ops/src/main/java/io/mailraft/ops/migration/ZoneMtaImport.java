@@ -291,6 +291,8 @@ public final class ZoneMtaImport {
               List.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"),
               "delivery",
               "refusedNetworks");
+    } else {
+      result.allowPrivateNetworks();
     }
     keys.text("log", "level")
         .ifPresent(level ->

@@ -8,6 +8,7 @@ import io.mailraft.config.ConfigSources;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
+import io.mailraft.config.value.Cidr;
 import io.mailraft.ops.migration.ImportedSettings.Omission;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -133,6 +134,8 @@ final class ZoneMtaImportTest {
     MailraftConfig node =
         ConfigLoader.load(new ConfigSources(Optional.of(file), Map.of())).config();
     assertThat(node.smtp()).hasSize(1);
+    assertThat(node.delivery().allowedNetworks())
+        .containsExactly(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
     assertThat(imported.nodeYaml()).as("the hook locks nobody out").contains("required: false");
     assertThat(node.http().listen()).hasToString("127.0.0.1:12080");
   }

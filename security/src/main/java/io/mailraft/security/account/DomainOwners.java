@@ -49,6 +49,11 @@ public interface DomainOwners {
       return !accountId.isEmpty()
           && (accounts.contains(accountId) || accounts.contains(ALL_ACCOUNTS));
     }
+
+    /** Returns whether the operator has the domain, alone or together with all accounts. */
+    public boolean isOfOperator() {
+      return active && (accounts.isEmpty() || accounts.contains(ALL_ACCOUNTS));
+    }
   }
 
   /** Returns the domain that covers a name: the one with this name, or else its closest parent. */

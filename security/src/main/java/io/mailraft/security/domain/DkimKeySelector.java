@@ -71,7 +71,12 @@ public final class DkimKeySelector implements SigningKeySelector {
   private boolean hasRight(SigningPermission permission, String account, Optional<Domain> domain) {
     return switch (permission.right()) {
       case NEVER, NONE -> false;
-      case TRUSTED -> true;
+      // A customer can have got the domain after the message was accepted, or own its parent.
+      case TRUSTED ->
+          document.get().filter(ClusterDocumentSettings::untrustedAccounts).isEmpty()
+              || domain.isEmpty()
+              || domain.get().ownership().isOfOperator()
+              || domain.get().id().equals(permission.domainId());
       case GRANTED ->
           domain
               .filter(found -> found.isActive() && found.id().equals(permission.domainId()))

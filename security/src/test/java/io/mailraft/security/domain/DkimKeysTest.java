@@ -116,7 +116,9 @@ class DkimKeysTest {
             queue.entries(),
             new DomainVerifier(
                 keys,
-                () -> new AuthoritativeLookups(resolver, new AddressCheck(true, List.of())),
+                () ->
+                    new AuthoritativeLookups(
+                        resolver, new AddressCheck(true, List.of(), List.of())),
                 _ -> false,
                 queue,
                 clock),

@@ -63,7 +63,8 @@ class ZoneLimitsTest {
     cleanupStack.push(dns::close);
     String settings =
         "delivery: { helo: \"${node}.example\", retry: [1s], idleTimeout: 1s,"
-            + " maxRecipientsPerTransaction: 1 }\n"
+            + " maxRecipientsPerTransaction: 1, allowedNetworks: [\"%s\"] }\n"
+                .formatted(externalAddress().orElse("127.0.0.1"))
             + "dns: { servers: [\"127.0.0.1:%d\"] }\n".formatted(dns.port());
     // 127.0.0.20 is for zones without a pool.
     run = ZoneRun.start(3, document(), settings, ", 127.0.0.20");

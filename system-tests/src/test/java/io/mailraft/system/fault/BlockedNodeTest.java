@@ -89,8 +89,12 @@ class BlockedNodeTest {
             LocalCluster.Options.of(nodes.size(), sink.port())
                 .withEnvironments(environments)
                 .withSettings(
-                    "log: { messages: true }\ndns: { servers: [\"%s:%d\"] }\n"
-                        .formatted(network.address(), dns.port())));
+                    """
+                    log: { messages: true }
+                    dns: { servers: ["%s:%d"] }
+                    delivery: { helo: "${node}.example", allowedNetworks: [%s] }
+                    """
+                        .formatted(network.address(), dns.port(), network.range())));
     cleanupStack.push(cluster::close);
     cluster.startAll(ClusterRun.TIMEOUT);
     for (int preference = 1; preference <= 3; preference++) {

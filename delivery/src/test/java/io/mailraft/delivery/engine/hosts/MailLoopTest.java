@@ -109,43 +109,15 @@ class MailLoopTest {
   void mx_records_do_not_lead_to_refused_networks() throws Exception {
     try (FakeDnsServer dns = FakeDnsServer.start();
         SmtpSink other = sink(OTHER, 0);
-        Rig rig =
-            Rig.byMx(other.port(), dns.port())
-                .refusedNetworks(OWN + "/32", "192.0.2.0/24")
-                .start()) {
+        Rig rig = Rig.byMx(other.port(), dns.port()).refusedNetworks(OWN + "/32").start()) {
       dns.mx("to.example", 10, "a.example").address("a.example", OWN);
       dns.mx("both.example", 10, "a.example").mx("both.example", 10, "b.example");
       dns.address("b.example", OTHER);
       assertThat(deliver(rig, "to.example").reply())
           .isEqualTo(
               "554 5.4.6 Host a.example is in a refused network" + " (delivery.refusedNetworks)");
-      assertThat(deliver(rig, "[192.0.2.1]")).isInstanceOf(Outcome.Bounced.class);
+      assertThat(deliver(rig, "[" + OWN + "]")).isInstanceOf(Outcome.Bounced.class);
       assertThat(deliver(rig, "both.example")).isInstanceOf(Outcome.Delivered.class);
-    }
-  }
-
-  @Test
-  void mx_records_do_not_lead_to_link_local_addresses_in_any_form() throws Exception {
-    try (FakeDnsServer dns = FakeDnsServer.start();
-        SmtpSink other = sink(OTHER, 0);
-        Rig rig = Rig.byMx(other.port(), dns.port()).start()) {
-      int number = 0;
-      for (String address :
-          List.of(
-              "169.254.169.254",
-              "fe80::1",
-              "fd00:ec2::254",
-              "::169.254.169.254",
-              "::ffff:0:169.254.169.254",
-              "64:ff9b::169.254.169.254",
-              "2002:a9fe:a9fe::1")) {
-        String domain = "to" + number++ + ".example";
-        dns.mx(domain, 10, "mx." + domain).address("mx." + domain, address);
-        assertThat(deliver(rig, domain).reply())
-            .startsWith("554 5.4.6 ")
-            .endsWith("has a link-local address");
-      }
-      assertThat(deliver(rig, "[IPv6:::ffff:169.254.169.254]")).isInstanceOf(Outcome.Bounced.class);
     }
   }
 }

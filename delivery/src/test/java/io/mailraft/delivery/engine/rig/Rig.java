@@ -383,7 +383,8 @@ public final class Rig implements AutoCloseable {
               .with(ReceiverKey.MAX_MESSAGES_PER_CONNECTION, messagesMax)
               .with(ReceiverKey.MAX_RECIPIENTS_PER_TRANSACTION, recipientsMax);
       DeliveryConfig config =
-          new DeliveryConfig(Optional.empty(), receivers, refusedNetworks, Optional.empty());
+          new DeliveryConfig(
+              Optional.empty(), receivers, refusedNetworks, List.of(), Optional.empty());
       return new DeliverySettings(
           config,
           dns,

@@ -156,6 +156,14 @@ public final class HttpCall {
     return context.remoteAddress().getAddress();
   }
 
+  /**
+   * Returns whether the connection comes from a process of root or of the user of this node. The
+   * first call for a connection is slow.
+   */
+  public boolean isPeerPrivileged() {
+    return PeerUser.isPrivileged(context);
+  }
+
   /** Returns the key for limits per client: the account, or else the network of the address. */
   public String clientName() {
     return ClientNetwork.name(account(), client());

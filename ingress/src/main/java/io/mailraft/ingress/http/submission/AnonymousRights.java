@@ -2,11 +2,13 @@ package io.mailraft.ingress.http.submission;
 
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.HttpConfig.AnonymousScope;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.config.value.EnumNames;
 import io.mailraft.ingress.http.server.HttpCall;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
 
 /** Rights of HTTP clients without an account. The default rights apply on loopback only (I12). */
 final class AnonymousRights {
@@ -22,11 +24,34 @@ final class AnonymousRights {
 
   private AnonymousRights() {}
 
-  /** Returns the rights of the client of a request, if it has no account. */
-  static Set<AccessRight> of(HttpConfig listener, HttpCall exchange) {
-    return listener.anonymousBeyondLoopback() || isLocal(listener, exchange)
-        ? listener.anonymous()
-        : Set.of();
+  /** Returns whether the client of a request can send mail, if it has no account. */
+  static boolean maySend(HttpConfig listener, HttpCall exchange) {
+    return refusal(listener, exchange, AccessRight.SEND).isEmpty();
+  }
+
+  /** Returns why a client without an account lacks a right, and what to do; empty if it has it. */
+  static Optional<String> refusal(HttpConfig listener, HttpCall exchange, AccessRight right) {
+    AnonymousScope scope = listener.anonymousScope();
+    if (!listener.anonymous().contains(right)) {
+      return lacks(right, "", scope == AnonymousScope.ALL ? "" : " or http.loopbackRights");
+    }
+    if (scope != AnonymousScope.ALL && !isLocal(listener, exchange)) {
+      return lacks(right, " beyond loopback and behind proxies", "");
+    }
+    if (scope == AnonymousScope.DEFAULT
+        && right != AccessRight.SEND
+        && !exchange.isPeerPrivileged()) {
+      return Optional.of(
+          "without an account, only root and the user of the node can read mail; authenticate, or"
+              + " let all users of this machine read it with http.loopbackRights: [send, read]");
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> lacks(AccessRight right, String place, String otherKey) {
+    return Optional.of(
+        "clients without an account do not have the right %1$s%2$s; authenticate, or add %1$s to http.anonymous%3$s"
+            .formatted(EnumNames.of(right), place, otherKey));
   }
 
   /** The clients of a proxy on loopback can be anywhere, whichever address the proxy names. */

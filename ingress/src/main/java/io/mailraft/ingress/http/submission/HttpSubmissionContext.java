@@ -1,7 +1,6 @@
 package io.mailraft.ingress.http.submission;
 
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.node.AccessRight;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MessageLimits;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -63,9 +62,7 @@ public record HttpSubmissionContext(
         .map(account -> SenderRights.of(account, exchange::isLoginValid, reserved))
         .orElseGet(() ->
             SenderRights.withoutAccount(
-                AnonymousRights.of(listener, exchange).contains(AccessRight.SEND),
-                listener.auth(),
-                reserved));
+                AnonymousRights.maySend(listener, exchange), listener.auth(), reserved));
   }
 
   MessageLimits limits() {

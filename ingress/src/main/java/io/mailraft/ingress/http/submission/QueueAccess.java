@@ -80,18 +80,11 @@ public final class QueueAccess {
         && !has(account.get(), AccessRight.MANAGE)) {
       throw lacksRole(account.get(), right == AccessRight.SEND ? right : AccessRight.MANAGE);
     }
-    if (exchange.account().isEmpty() && !AnonymousRights.of(listener, exchange).contains(right)) {
-      String word = right.name().toLowerCase(Locale.ROOT);
-      throw forbidden(
-          "clients without an account do not have the right "
-              + word
-              + (listener.anonymous().contains(right) ? " beyond loopback and behind proxies" : "")
-              + "; authenticate, or add "
-              + word
-              + " to http.anonymous"
-              + (listener.anonymousBeyondLoopback() || listener.anonymous().contains(right)
-                  ? ""
-                  : " or http.loopbackRights"));
+    if (account.isEmpty()) {
+      Optional<String> refusal = AnonymousRights.refusal(listener, exchange, right);
+      if (refusal.isPresent()) {
+        throw forbidden(refusal.get());
+      }
     }
   }
 

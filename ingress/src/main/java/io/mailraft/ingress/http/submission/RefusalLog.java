@@ -1,6 +1,5 @@
 package io.mailraft.ingress.http.submission;
 
-import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -139,8 +138,7 @@ public final class RefusalLog {
             ApiClient.PROTOCOL,
             client.map(ApiClient::origin).orElseGet(exchange::client),
             client.map(ApiClient::user).or(() -> exchange.account().map(Account::id)).orElse(""),
-            exchange.account().isEmpty()
-                && !AnonymousRights.of(context.listener(), exchange).contains(AccessRight.SEND),
+            exchange.account().isEmpty() && !AnonymousRights.maySend(context.listener(), exchange),
             envelope
                 .map(MailEnvelope::sender)
                 .or(() -> partial.map(PartialEnvelope::sender))

@@ -133,6 +133,17 @@ class SocketOwnerTest {
     }
   }
 
+  /** The kernel lists such a socket with the user id of root. */
+  @Test
+  void a_connection_that_the_other_end_has_closed_has_no_owner() throws Exception {
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      new Socket(server.getInetAddress(), server.getLocalPort()).close();
+      try (Socket accepted = server.accept()) {
+        assertThat(owner(accepted)).isEmpty();
+      }
+    }
+  }
+
   @Test
   void an_unknown_connection_has_no_owner() throws Exception {
     assertThat(
