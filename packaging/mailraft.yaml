@@ -17,7 +17,6 @@ http:
   listen: "127.0.0.1:8080"      # web console, API for sending, health checks and metrics
   loopbackRights: [send]        # without an account; with "read", the users of this machine could read the mail of each other
 
-# The first cluster document. After the first start, change it with "mailraft config edit".
-zones:
-  default:
-    port: 25
+# Zones, a smarthost, limits and webhooks are settings of the cluster. Change them on the running node:
+#   mailraft config edit
+#   mailraft config apply --patch '{zones: {default: {host: smarthost.example.com}}}'

@@ -24,6 +24,6 @@ http:
 metrics:
   listen: "0.0.0.0:9464"
   allow: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]
-# The first cluster document: all mail goes to the test receiver.
+# The first cluster document: all mail goes to the test receiver. After the first start, change it with "mailraft config edit".
 zones:
   default: { host: receiver, port: 2525, connections: 10 }

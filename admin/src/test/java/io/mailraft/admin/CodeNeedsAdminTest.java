@@ -43,8 +43,6 @@ final class CodeNeedsAdminTest {
           List.of("EffectiveSettings"),
           "Hooks",
           List.of("ApplyDocument"),
-          "IgnoredSettings",
-          List.of("ApplyDocument"),
           "ReplyRpc",
           List.of("TestReply"),
           "RewritingRpc",

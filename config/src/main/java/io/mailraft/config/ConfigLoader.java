@@ -55,7 +55,13 @@ public final class ConfigLoader {
     if (merged.isEmpty()) {
       lines.add(DEFAULTS, "", true);
     }
-    LoadedConfig loaded = YamlDocument.read(merged, problems, ConfigLoader::read);
+    return checked(YamlDocument.read(merged, problems, ConfigLoader::read), problems);
+  }
+
+  private static LoadedConfig checked(LoadedConfig loaded, ConfigProblems problems)
+      throws ConfigException {
+    problems.throwIfAny(); // An invalid address has been replaced by its default.
+    ListenAddresses.check(loaded, problems);
     problems.throwIfAny();
     return loaded;
   }
@@ -93,7 +99,8 @@ public final class ConfigLoader {
   }
 
   public static MailraftConfig parse(String text, String source) throws ConfigException {
-    return YamlDocument.read(text, source, ConfigLoader::read).config();
+    ConfigProblems problems = new ConfigProblems(source);
+    return checked(YamlDocument.read(text, problems, ConfigLoader::read), problems).config();
   }
 
   static LoadedConfig read(YamlSection root) {

@@ -1,10 +1,12 @@
 package io.mailraft.config;
 
+import com.google.common.collect.Maps;
 import io.mailraft.config.node.ClusterReader;
 import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.problem.SourceLines;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.yaml.YamlDocument;
 import io.mailraft.config.yaml.YamlMerger;
 import io.mailraft.config.yaml.YamlSection;
@@ -25,13 +27,15 @@ import org.snakeyaml.engine.v2.nodes.Node;
  * order of their names, and the environment variables {@code MAILRAFT_CONFIG_*}.
  *
  * @param file {@code mailraft.yaml}; without it, no files are read
- * @param environment environment variables of the process
+ * @param environment environment variables of the process; only those that can be meant for
+ *     Mailraft are kept
  */
 public record ConfigSources(Optional<Path> file, Map<String, String> environment) {
-  private static final String DIRECTORY = "conf.d";
+  static final String DIRECTORY = "conf.d";
 
   public ConfigSources {
-    environment = Map.copyOf(EnvironmentSettings.select(environment));
+    environment =
+        Map.copyOf(Maps.filterKeys(environment, name -> AsciiCase.lower(name).startsWith("mail")));
   }
 
   /** Returns the sources of this process. */
@@ -70,6 +74,16 @@ public record ConfigSources(Optional<Path> file, Map<String, String> environment
       }
     }
     return List.copyOf(files);
+  }
+
+  /** Returns whether the environment has settings. */
+  public boolean hasVariables() {
+    return !EnvironmentSettings.select(environment).isEmpty();
+  }
+
+  /** Returns whether the origin of a setting is a variable that this environment lacks. */
+  public boolean isUnsetVariable(String origin) {
+    return origin.startsWith(EnvironmentSettings.PREFIX) && !environment.containsKey(origin);
   }
 
   /** Returns the files and the directory whose changes can change the settings. */
@@ -137,7 +151,7 @@ public record ConfigSources(Optional<Path> file, Map<String, String> environment
       YamlMerger merger, Optional<Node> files, SourceLines lines, ConfigProblems problems)
       throws ConfigException {
     Optional<Node> merged = files;
-    if (environment.isEmpty()) {
+    if (!hasVariables()) {
       return merged;
     }
     EnvironmentSettings variables = new EnvironmentSettings(problems);

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.exceptions.Mark;
@@ -41,6 +42,29 @@ final class EnvironmentSettings {
     Map<String, String> selected = new TreeMap<>(environment);
     selected.keySet().removeIf(name -> !name.startsWith(PREFIX));
     return selected;
+  }
+
+  /** Returns the variable of a key that a name with a missing or misspelled prefix stands for. */
+  static Optional<String> meant(String name, String value) {
+    List<String> words = Splitter.on('_').omitEmptyStrings().splitToList(name);
+    // A variable of an application can have the name of a section, like MAILRAFT_HTTP.
+    boolean isSection = value.strip().startsWith("{") || value.strip().startsWith("[");
+    for (int length = 1; length <= 2 && length < words.size(); length++) {
+      String prefix = String.join("_", words.subList(0, length)) + "_";
+      String meant = variable(String.join(".", words.subList(length, words.size())));
+      if (Suggestion.misspelled(prefix, List.of("MAILRAFT_", PREFIX)).isPresent()
+          || prefix.equals("MAILRAFT_CFG_")) {
+        Set<String> variables =
+            SettingKeys.withWords().stream()
+                .map(EnvironmentSettings::variable)
+                .collect(Collectors.toSet());
+        boolean hasKeys = variables.stream().anyMatch(each -> each.startsWith(meant + "_"));
+        if (variables.contains(meant) && (isSection || !hasKeys)) {
+          return Optional.of(meant);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /**

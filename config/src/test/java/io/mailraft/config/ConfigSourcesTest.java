@@ -8,15 +8,20 @@ import io.mailraft.config.node.LogConfig;
 import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.IneffectiveSetting;
 import io.mailraft.config.value.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Settings from several files and environment variables. */
 final class ConfigSourcesTest {
@@ -236,5 +241,27 @@ final class ConfigSourcesTest {
     assertThatExceptionOfType(ConfigException.class)
         .isThrownBy(() -> load(Map.of()))
         .withMessageContaining("is already the name of the listener");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MAILRAFT_NODE_DATADIR, /data, MAILRAFT_CONFIG_NODE_DATADIR",
+    "MAILRAFT_CONFG_LOG_LEVEL, debug, MAILRAFT_CONFIG_LOG_LEVEL",
+    "mailraft_config_log_level, debug, MAILRAFT_CONFIG_LOG_LEVEL",
+    "MAILRAFT_ZONES, '{ default: { port: 26 } }', MAILRAFT_CONFIG_ZONES",
+    "MAILRAFT_JAVA_OPT, -Xmx1g, MAILRAFT_JAVA_OPTS",
+    "MAILRAFT_CONFIG, a.yaml, mailraft start -c a.yaml",
+    "MAILRAFT_SERVICE_HOST, 192.0.2.1,",
+    "MAILRAFT_HTTP_PORT, tcp://192.0.2.1:8080,",
+    "MAILRAFT_HTTP, http://192.0.2.1:8080,",
+    "MAILRAFT_KEY, secret,"
+  })
+  void a_variable_that_resembles_a_setting_is_named_with_the_right_one(
+      String name, String value, @Nullable String remedy) throws Exception {
+    ConfigSources sources = new ConfigSources(Optional.empty(), Map.of(name, value));
+    List<IneffectiveSetting> unused = UnusedSettings.of(sources, ConfigLoader.load(sources));
+    assertThat(unused)
+        .hasSize(remedy == null ? 0 : 1)
+        .allSatisfy(setting -> assertThat(setting.text()).startsWith(name).endsWith(remedy));
   }
 }

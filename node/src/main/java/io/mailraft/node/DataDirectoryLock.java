@@ -16,6 +16,8 @@ import java.util.Optional;
  * of a node's previous process can be requeued as soon as its next process joins the cluster.
  */
 final class DataDirectoryLock implements AutoCloseable {
+  private static final String NAME = "lock";
+
   private final FileChannel channel;
 
   private DataDirectoryLock(FileChannel channel) {
@@ -28,7 +30,7 @@ final class DataDirectoryLock implements AutoCloseable {
    * @throws IOException if another process holds it, or the directory cannot be written to
    */
   static DataDirectoryLock take(Path directory) throws IOException {
-    Path file = directory.resolve("lock");
+    Path file = directory.resolve(NAME);
     if (Files.isDirectory(file)) {
       throw new IOException(
           file + " is a directory; expected the lock file: move the directory away");
@@ -55,7 +57,7 @@ final class DataDirectoryLock implements AutoCloseable {
    * @throws IOException if a node uses it
    */
   static Closeable share(Path directory) throws IOException {
-    Path file = directory.resolve("lock");
+    Path file = directory.resolve(NAME);
     if (!Files.isRegularFile(file)) {
       return () -> {};
     }
@@ -65,6 +67,12 @@ final class DataDirectoryLock implements AutoCloseable {
       throw new IOException(directory + " is in use by another mailraft process; stop it first");
     }
     return channel;
+  }
+
+  /** Returns when a node has first used a directory. Nothing writes to the file of the lock. */
+  static long firstUseMillis(Path directory) throws IOException {
+    Path file = directory.resolve(NAME);
+    return Files.exists(file) ? Files.getLastModifiedTime(file).toMillis() : Long.MAX_VALUE;
   }
 
   @Override

@@ -27,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -120,7 +119,7 @@ final class JoinCommand extends LocalCommand {
     MailraftConfig config = loaded.config();
     Path data = config.node().dataDir();
     refuseSecondJoin(config);
-    Optional<Setting> id = given(loaded, "node.id");
+    Optional<Setting> id = loaded.given("node.id");
     refuseContradictions(loaded, id);
     Optional<String> former =
         JoinedFile.node(file()).filter(node -> replaced.equals(Optional.of(node)));
@@ -145,6 +144,8 @@ final class JoinCommand extends LocalCommand {
                   out::println)
               .join(
                   token, name.or(() -> id.map(Setting::value)).or(() -> former), address, replaced);
+      // It describes the cluster that this machine has formed alone.
+      SettingsRecord.FIRST_START.delete(data);
       Set<String> others = new TreeSet<>(received.peers().keySet());
       others.remove(received.node());
       out.println(
@@ -189,18 +190,6 @@ final class JoinCommand extends LocalCommand {
     }
   }
 
-  private static Optional<Setting> given(LoadedConfig loaded, String key) {
-    return given(loaded).filter(setting -> setting.key().equals(key)).findFirst();
-  }
-
-  /** Returns the settings that the operator has given, not an earlier cluster. */
-  private static Stream<Setting> given(LoadedConfig loaded) {
-    String received = MembershipFile.in(loaded.config().node().dataDir()).toString();
-    return loaded.settings().stream()
-        .filter(setting ->
-            !setting.origin().equals(Setting.DEFAULT) && !setting.origin().startsWith(received));
-  }
-
   private void refuseContradictions(LoadedConfig loaded, Optional<Setting> id)
       throws ConfigException {
     if (id.isPresent() && name.filter(given -> !given.equals(id.get().value())).isPresent()) {
@@ -213,7 +202,8 @@ final class JoinCommand extends LocalCommand {
               + "; remove one of them");
     }
     List<Setting> contradictions =
-        given(loaded)
+        loaded
+            .given()
             .filter(setting ->
                 RECEIVED.contains(setting.key()) || setting.key().startsWith("cluster.peers"))
             .toList();

@@ -8,6 +8,7 @@ import io.mailraft.config.value.HostPort;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -143,17 +144,34 @@ abstract class LocalCommand {
 
   /** Returns the command that starts the node. */
   final String startCommand() {
+    return isInstalled()
+        ? "systemctl start mailraft"
+        : ShellCommand.of("mailraft start") + nodeOptions();
+  }
+
+  /** Returns the end of a sentence that says how to restart the node. */
+  final String restartAdvice() {
+    if (!isInstalled()) {
+      return "stop the node, and run: " + startCommand();
+    }
+    return Files.isDirectory(Path.of("/run/systemd/system"))
+        ? "run: systemctl restart mailraft"
+        : "restart the node or its container";
+  }
+
+  /** Returns the options with which another command selects this node, after a blank. */
+  final String nodeOptions() {
     Path current = Path.of("").toAbsolutePath();
-    return file.map(
-            settings -> {
-              if (settings.startsWith("/etc/mailraft")) {
-                return "systemctl start mailraft";
-              }
-              // The script replaces -d by -c, and changes to the directory.
-              return current.equals(settings.getParent())
-                  ? ShellCommand.of("mailraft start -d %s", current)
-                  : ShellCommand.of("mailraft start -c %s", settings);
-            })
-        .orElse("mailraft start");
+    // The script replaces -d by -c, and changes to the directory.
+    return file.filter(_ -> !isInstalled())
+        .map(settings ->
+            settings.equals(current.resolve("mailraft.yaml"))
+                ? ShellCommand.of(" -d %s", current)
+                : ShellCommand.of(" -c %s", settings))
+        .orElse("");
+  }
+
+  private boolean isInstalled() {
+    return file.filter(settings -> settings.startsWith("/etc/mailraft")).isPresent();
   }
 }

@@ -4,7 +4,6 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.admin.AdminModule;
 import io.mailraft.admin.AdminServices;
 import io.mailraft.admin.check.DeliveryProbes;
-import io.mailraft.admin.document.IgnoredSettings;
 import io.mailraft.admin.document.RuleVersions;
 import io.mailraft.admin.log.ClusterLog;
 import io.mailraft.admin.metrics.HealthMetrics;
@@ -114,6 +113,7 @@ public final class Node implements AutoCloseable {
 
   private static final int HTTPS_PORT = 443;
 
+  private final LoadedConfig loaded;
   private final MailraftConfig config;
   private final Optional<HostPort> sink;
   private final Path directory;
@@ -150,6 +150,7 @@ public final class Node implements AutoCloseable {
   private final ReceiverMetrics receiverMetrics = new ReceiverMetrics(metrics);
   private final ClusterLog clusterLog;
   private final SourceAddressWatcher sourceAddresses;
+  private final FirstStartFollower firstStart;
   private final SettingsFollower settings;
   private final ProgressWatchdog watchdog;
   private final ConnectionShedder shedder;
@@ -176,6 +177,7 @@ public final class Node implements AutoCloseable {
       LoggingSetup logs,
       Consumer<Throwable> onFatalError)
       throws IOException {
+    this.loaded = loaded;
     this.config = loaded.config();
     this.sink = sink;
     this.directory = directory;
@@ -265,7 +267,8 @@ public final class Node implements AutoCloseable {
             sink.isPresent(),
             queue,
             delivery);
-    this.settings = new SettingsFollower(loaded.settings(), background, this::change);
+    this.firstStart = new FirstStartFollower(loaded, queue);
+    this.settings = new SettingsFollower(loaded.settings(), background, firstStart, this::change);
     checks.add("settings-files", settings::check);
     for (Optional<Path> file :
         Set.copyOf(List.of(config.node().authorities(), config.delivery().authorities()))) {
@@ -411,7 +414,7 @@ public final class Node implements AutoCloseable {
         "outage-tests", OutageRecovery.INTERVAL, () -> queue.testOutages(delivery::isReady));
     policy.start();
     security.acme().refresh();
-    IgnoredSettings.warn(config.documentYaml(), queue.cluster().document());
+    firstStart.start(background);
     security.start(background, checks, admin.domainVerifier(), directory.resolve("keys"));
     checks.add(
         "access-tokens",
@@ -541,11 +544,13 @@ public final class Node implements AutoCloseable {
    * during the start are applied after it.
    *
    * @param sources the sources of this node's settings
+   * @param restartAdvice how the operator restarts this node
    */
-  void follow(ConfigSources sources) {
+  public void follow(ConfigSources sources, String restartAdvice) throws IOException {
     FileWatcher.Reload reload = () -> queue.peerCertificates().orElseThrow().reload();
     config.cluster().tls().ifPresent(files -> settings.followCertificates(files, reload));
-    settings.follow(sources, queue.joined());
+    settings.follow(sources, loaded, restartAdvice, queue.joined());
+    RunningSettings.publish(loaded);
   }
 
   /** Applies the new value of a setting, and returns true, unless the setting needs a restart. */
@@ -631,6 +636,7 @@ public final class Node implements AutoCloseable {
     policy.close();
     metrics.close();
     token.close();
+    RunningSettings.withdraw(config.node().dataDir());
     dataLock.close();
   }
 }

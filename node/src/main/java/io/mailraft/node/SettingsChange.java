@@ -18,11 +18,19 @@ import java.util.function.Predicate;
  * @param inForce all settings in force after the change
  */
 record SettingsChange(Set<String> applied, Set<String> waiting, List<Setting> inForce) {
+  private static final Set<String> RELOADED =
+      Set.of(
+          "node.addresses",
+          "smtp.allow",
+          "smtp.maxConnectionsPerAddress",
+          "log.level",
+          "log.messages");
 
   /**
    * Compares two lists of settings.
    *
-   * @param apply applies the new value of a key; returns false if this needs a restart
+   * @param apply applies the new value of a key that a node can reload; returns false if this value
+   *     needs a restart
    */
   static SettingsChange of(List<Setting> inForce, List<Setting> next, Predicate<String> apply) {
     Map<String, Setting> before = byKey(inForce);
@@ -33,12 +41,17 @@ record SettingsChange(Set<String> applied, Set<String> waiting, List<Setting> in
     before.forEach((key, setting) -> {
       Setting changed = after.get(key);
       if (changed == null || !changed.value().equals(setting.value())) {
-        (changed != null && apply.test(key) ? applied : waiting).add(key);
+        (changed != null && isReloaded(key) && apply.test(key) ? applied : waiting).add(key);
       }
       result.add(waiting.contains(key) ? setting : Objects.requireNonNullElse(changed, setting));
     });
     after.keySet().stream().filter(key -> !before.containsKey(key)).forEach(waiting::add);
     return new SettingsChange(applied, waiting, result);
+  }
+
+  private static boolean isReloaded(String key) {
+    return RELOADED.contains(
+        key.startsWith("smtp[") ? "smtp" + key.substring(key.indexOf(']') + 1) : key);
   }
 
   private static Map<String, Setting> byKey(List<Setting> settings) {

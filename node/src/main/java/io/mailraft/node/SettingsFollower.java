@@ -4,8 +4,10 @@ import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.UnusedSettings;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.problem.IneffectiveSetting;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.Findings;
@@ -20,10 +22,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,23 +33,39 @@ import org.slf4j.LoggerFactory;
 final class SettingsFollower {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsFollower.class);
 
-  /** Most keys that a problem names. One new listener has dozens. */
-  private static final int KEYS_MAX = 5;
-
   private final FileWatcher watcher;
 
   /** A reload of the settings waits for the join, and the join can need a new certificate. */
   private final FileWatcher certificates;
 
   private final BiPredicate<String, MailraftConfig> changer;
+  private final Cluster cluster;
   private volatile List<Setting> inForce;
-  private volatile Set<String> waiting = Set.of();
+  private volatile List<String> waiting = List.of();
+  private volatile List<IneffectiveSetting> unused = List.of();
+  private volatile String restart = "restart the node";
+
+  /** The cluster, which uses some settings only at its first start. */
+  interface Cluster {
+    /** Returns whether not even a restart applies a key. */
+    boolean decides(String key);
+
+    /** Compares new settings with the cluster. */
+    void compare(LoadedConfig next);
+
+    /** Returns the changes that the cluster lacks. Does not block. */
+    List<IneffectiveSetting> ineffective();
+  }
 
   /**
    * @param changer applies the new value of a key, or returns false if that needs a restart
    */
   SettingsFollower(
-      List<Setting> initial, PeriodicTasks tasks, BiPredicate<String, MailraftConfig> changer) {
+      List<Setting> initial,
+      PeriodicTasks tasks,
+      Cluster cluster,
+      BiPredicate<String, MailraftConfig> changer) {
+    this.cluster = cluster;
     this.inForce = initial;
     this.watcher = new FileWatcher("settings-files", tasks);
     this.certificates = new FileWatcher("certificate-files", tasks);
@@ -58,16 +76,24 @@ final class SettingsFollower {
   void check(Findings findings) {
     watcher.check(findings);
     certificates.check(findings);
-    Set<String> keys = waiting;
+    List<String> keys = waiting;
     if (!keys.isEmpty()) {
-      String first = String.join(", ", keys.stream().limit(KEYS_MAX).toList());
-      int more = keys.size() - KEYS_MAX;
       // No alert, because the nodes of a cluster restart one after the other.
-      findings.add(
-          needsRestart(
-              "Changed settings",
-              more > 0 ? first + " and " + more + " more, which the log names" : first));
+      findings.add(needsRestart("Changed settings", IneffectiveSetting.subject(keys)));
     }
+    for (IneffectiveSetting setting : ineffective()) {
+      findings.add(
+          HealthProblem.ofNode(
+              Kind.FILE,
+              Severity.WARNING,
+              "A setting has no effect: " + setting.subject(),
+              setting.reason(),
+              setting.remedy()));
+    }
+  }
+
+  private List<IneffectiveSetting> ineffective() {
+    return Stream.concat(cluster.ineffective().stream(), unused.stream()).toList();
   }
 
   /** Returns the settings that are in force. */
@@ -78,16 +104,25 @@ final class SettingsFollower {
   /**
    * Watches the files of the settings.
    *
+   * @param initial the settings of the start
+   * @param restartAdvice how the operator restarts this node
    * @param joined end of the start; earlier changes are applied after it
    */
-  void follow(ConfigSources sources, CompletableFuture<?> joined) {
-    watcher.add(
+  void follow(
+      ConfigSources sources,
+      LoadedConfig initial,
+      String restartAdvice,
+      CompletableFuture<?> joined)
+      throws IOException {
+    restart = restartAdvice;
+    unused = UnusedSettings.of(sources, initial);
+    watcher.addPartial(
         "settings",
         sources::watched,
         () -> {
           joined.join(); // The parts of the node are still starting.
           try {
-            apply(ConfigLoader.load(sources));
+            return apply(sources, ConfigLoader.load(sources));
           } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
           }
@@ -124,26 +159,31 @@ final class SettingsFollower {
     };
   }
 
-  private static HealthProblem needsRestart(String subject, String changes) {
+  private HealthProblem needsRestart(String subject, String changes) {
     return HealthProblem.ofNode(
         Kind.FILE,
         Severity.INFO,
         subject + " need a restart",
         "not in force yet: " + changes,
-        "restart the node, or undo the change");
+        "undo the change, or " + restart);
   }
 
-  private void apply(LoadedConfig next) {
+  /** Applies what it can. Returns whether all settings are in force. */
+  private boolean apply(ConfigSources sources, LoadedConfig next) throws IOException {
+    unused = UnusedSettings.of(sources, next);
+    cluster.compare(next);
     SettingsChange change =
         SettingsChange.of(inForce, next.settings(), key -> changer.test(key, next.config()));
     inForce = change.inForce();
-    waiting = change.waiting();
+    waiting = change.waiting().stream().filter(key -> !cluster.decides(key)).toList();
     if (!change.applied().isEmpty()) {
       LOG.info("changed settings applied: {}", String.join(", ", change.applied()));
     }
-    if (!change.waiting().isEmpty()) {
-      LOG.warn(
-          "changed settings need a restart of this node: {}", String.join(", ", change.waiting()));
+    if (!waiting.isEmpty()) {
+      LOG.warn("changed settings need a restart of this node: {}", String.join(", ", waiting));
     }
+    List<IneffectiveSetting> ineffective = ineffective();
+    ineffective.forEach(setting -> LOG.error("reload failed: {}", setting.text()));
+    return waiting.isEmpty() && ineffective.isEmpty();
   }
 }

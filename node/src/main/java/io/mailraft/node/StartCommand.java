@@ -115,7 +115,7 @@ final class StartCommand extends LocalCommand {
             logs,
             onFailure);
     CrashMarker.deleteAtExit(config.node().dataDir());
-    node.follow(sources());
+    node.follow(sources(), restartAdvice());
     FatalErrorHandler uncaught = new FatalErrorHandler(onFailure);
     Thread.setDefaultUncaughtExceptionHandler(uncaught);
     AtomicInteger status = new AtomicInteger(OK);

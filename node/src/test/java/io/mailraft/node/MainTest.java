@@ -136,4 +136,41 @@ class MainTest {
     assertThat(err.toString(StandardCharsets.UTF_8))
         .contains(otherKey + " is not the key of " + own.certificate(), users + ":1");
   }
+
+  @Test
+  void config_check_without_settings_is_a_wrong_command_line() {
+    assertThat(run("config", "check")).isEqualTo(2);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("no settings to check", "-d DIR");
+    assertThat(out.size()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a.yaml     | metrics: { allow: [192.0.2.0/24] }       | a.yaml:1: metrics.allow: no effect
+          a.yaml     | log: { subjects: true, messages: false } | set log.messages: true
+          a.conf     | log: { level: debug }                    | conf.d/a.yaml
+          a.YAML     | log: { level: debug }                    | only files named *.yaml are read
+          a.yaml.txt | log: { level: debug }                    | run: mv -i
+          a.yaml     | http: { listen: '127.0.0.1:2525' }       | is already used by smtp.listen
+          a.yaml     | admin: { listen: 'localhost:7100' }      | is already used by
+          a.yaml     | metrics: { listen: '0.0.0.0:9090' }      | is already used by metrics.listen
+          a.yaml     | reportListener: { listen: '[::]:2525' }  | is already used by smtp.listen
+          """)
+  void config_check_refuses_settings_that_cannot_take_effect(
+      String name, String text, String message) throws Exception {
+    Path config = directory.resolve("mailraft.yaml");
+    Files.writeString(config, "node: { dataDir: \"" + directory.resolve("data") + "\" }\n");
+    Path fragments = Files.createDirectory(directory.resolve("conf.d"));
+    Files.writeString(fragments.resolve("b.yaml.dpkg-old"), text);
+    Files.writeString(
+        fragments.resolve("b.yaml"), "unsubscribeListener: { listen: '127.0.0.2:2525' }");
+    assertThat(run("config", "check", "-c", config.toString())).isZero();
+
+    Files.writeString(fragments.resolve(name), text);
+    assertThat(run("config", "check", "-c", config.toString())).isEqualTo(78);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains(message);
+  }
 }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
+import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.config.problem.IneffectiveSetting;
 import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthChecks;
 import io.mailraft.runtime.health.HealthProblem;
@@ -28,6 +30,22 @@ import org.junit.jupiter.api.io.TempDir;
 class SettingsFollowerTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+  private static final SettingsFollower.Cluster NO_CLUSTER =
+      new SettingsFollower.Cluster() {
+        @Override
+        public boolean decides(String key) {
+          return false;
+        }
+
+        @Override
+        public void compare(LoadedConfig next) {}
+
+        @Override
+        public List<IneffectiveSetting> ineffective() {
+          return List.of();
+        }
+      };
+
   @TempDir private Path directory;
 
   private static List<HealthProblem> problems(SettingsFollower follower) {
@@ -46,10 +64,11 @@ class SettingsFollowerTest {
     AtomicBoolean isReloaded = new AtomicBoolean();
     try (PeriodicTasks tasks = new PeriodicTasks()) {
       SettingsFollower follower =
-          new SettingsFollower(ConfigLoader.load(sources).settings(), tasks, (_, _) -> false);
+          new SettingsFollower(
+              ConfigLoader.load(sources).settings(), tasks, NO_CLUSTER, (_, _) -> false);
       follower.followCertificates(
           new PeerCertificateFiles(pem, pem, pem), () -> isReloaded.set(true));
-      follower.follow(sources, joined);
+      follower.follow(sources, ConfigLoader.load(sources), "restart it", joined);
 
       Files.writeString(settings, "log: { subjects: true }\n");
       Await.until(TIMEOUT, "the reload waits", () -> joined.getNumberOfDependents() > 0);
@@ -72,14 +91,19 @@ class SettingsFollowerTest {
     ConfigSources sources = new ConfigSources(Optional.of(settings), Map.of());
     try (PeriodicTasks tasks = new PeriodicTasks()) {
       SettingsFollower follower =
-          new SettingsFollower(ConfigLoader.load(sources).settings(), tasks, (_, _) -> false);
-      follower.follow(sources, CompletableFuture.completedFuture(true));
+          new SettingsFollower(
+              ConfigLoader.load(sources).settings(), tasks, NO_CLUSTER, (_, _) -> false);
+      follower.follow(
+          sources,
+          ConfigLoader.load(sources),
+          "restart it",
+          CompletableFuture.completedFuture(true));
 
       Files.writeString(settings, "smtp+: [{ name: second, listen: \"127.0.0.1:2587\" }]\n");
 
       Await.until(TIMEOUT, "the change is a problem", () -> !problems(follower).isEmpty());
       assertThat(problems(follower).getFirst().cause())
-          .matches("not in force yet: (\\S+, ){4}\\S+ and \\d+ more, which the log names");
+          .matches("not in force yet: (\\S+, ){4}\\S+ and \\d+ more");
     }
   }
 
@@ -89,7 +113,8 @@ class SettingsFollowerTest {
     Files.copy(
         PeerCertificate.make(directory.resolve("old"), List.of("127.0.0.1")).certificate(), file);
     try (PeriodicTasks tasks = new PeriodicTasks()) {
-      SettingsFollower follower = new SettingsFollower(List.of(), tasks, (_, _) -> false);
+      SettingsFollower follower =
+          new SettingsFollower(List.of(), tasks, NO_CLUSTER, (_, _) -> false);
       HealthChecks.Check check = follower.followAuthorities(file);
       Files.copy(
           PeerCertificate.make(directory.resolve("new"), List.of("127.0.0.1")).certificate(),

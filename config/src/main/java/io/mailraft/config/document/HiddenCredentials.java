@@ -74,9 +74,19 @@ public final class HiddenCredentials {
    * of content checks, and comments, which can contain former values.
    */
   public static String document(String yaml) {
+    HiddenCredentials copy = of(yaml);
+    return copy.hasHidden || yaml.indexOf('#') >= 0 ? copy.text.toString() : yaml;
+  }
+
+  /** Returns whether a document or a part of it has a value that {@link #document} hides. */
+  static boolean areIn(String yaml) {
+    return of(yaml).hasHidden;
+  }
+
+  private static HiddenCredentials of(String yaml) {
     HiddenCredentials copy = new HiddenCredentials();
     YamlText.events(YamlText.withoutMark(yaml)).forEach(copy::add);
-    return copy.hasHidden || yaml.indexOf('#') >= 0 ? copy.text.toString() : yaml;
+    return copy;
   }
 
   private void add(Event event) {

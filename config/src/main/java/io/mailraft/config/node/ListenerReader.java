@@ -49,7 +49,6 @@ public final class ListenerReader {
   public static List<SmtpConfig> smtp(YamlSection root, boolean accounts) {
     List<SmtpConfig> listeners = new ArrayList<>();
     Map<String, Integer> linesByName = new HashMap<>();
-    Map<HostPort, String> namesByAddress = new HashMap<>();
     for (YamlSection section : root.yamlSections("smtp", SMTP_LISTENERS_MAX)) {
       SmtpConfig listener = smtpListener(section, accounts);
       Integer firstLine = linesByName.putIfAbsent(listener.name(), section.line("name"));
@@ -59,18 +58,6 @@ public final class ListenerReader {
             ConfigProblems.quoted(listener.name())
                 + " is already the name of the listener in "
                 + section.reference(firstLine)
-                + "; use a different one");
-      }
-      String other =
-          listener.listen().port() == 0 || !section.isValid("listen")
-              ? null
-              : namesByAddress.putIfAbsent(listener.listen(), listener.name());
-      if (other != null) {
-        section.refuse(
-            "listen",
-            listener.listen()
-                + " is already used by the listener "
-                + ConfigProblems.quoted(other)
                 + "; use a different one");
       }
       listeners.add(listener);

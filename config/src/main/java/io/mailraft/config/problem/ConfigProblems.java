@@ -2,7 +2,9 @@ package io.mailraft.config.problem;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.snakeyaml.engine.v2.exceptions.Mark;
@@ -27,6 +29,7 @@ public final class ConfigProblems {
   private final List<Problem> problems = new ArrayList<>();
   private final DocumentKeys keys = new DocumentKeys();
   private final List<Setting> settings = new ArrayList<>();
+  private final Map<String, Integer> settingLines = new HashMap<>();
   private final Set<String> areas = new TreeSet<>();
   private boolean notesSettings = true;
   private boolean listsKeys;
@@ -126,7 +129,8 @@ public final class ConfigProblems {
   }
 
   /** Notes a value that is in force. After {@link #SETTINGS_MAX} values, notes no more. */
-  public void add(Setting setting) {
+  public void add(Setting setting, int line) {
+    settingLines.put(setting.key(), line);
     if (settings.size() < SETTINGS_MAX) {
       settings.add(setting);
     } else {
@@ -138,6 +142,11 @@ public final class ConfigProblems {
   /** Returns the values that have been read so far, in the order of the readers. */
   public List<Setting> settings() {
     return List.copyOf(settings);
+  }
+
+  /** Notes a problem at one of the {@link #settings}. */
+  public void addAtSetting(String key, String text) {
+    add(settingLines.getOrDefault(key, 1), key + ": " + text);
   }
 
   /** Throws if there are problems. */

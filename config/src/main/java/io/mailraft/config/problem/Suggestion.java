@@ -2,6 +2,7 @@ package io.mailraft.config.problem;
 
 import java.util.Collection;
 import java.util.Locale;
+import java.util.Optional;
 
 /** Suggestions for misspelled keys, commands and options. */
 public final class Suggestion {
@@ -11,6 +12,17 @@ public final class Suggestion {
 
   /** Returns the most similar known word, or all known words if none is similar. */
   public static String text(String typed, Collection<String> known) {
+    return nearest(typed, known, Math.clamp(typed.length() / 3, 1, 3))
+        .map(word -> "did you mean " + word + "?")
+        .orElseGet(() -> "known here: " + String.join(", ", known));
+  }
+
+  /** Returns the known word that differs from a long word by at most two typing errors. */
+  public static Optional<String> misspelled(String typed, Collection<String> known) {
+    return nearest(typed, known, 2);
+  }
+
+  private static Optional<String> nearest(String typed, Collection<String> known, int distanceMax) {
     String nearest = "";
     int nearestDistance = Integer.MAX_VALUE;
     if (typed.length() <= TYPED_CHARS_MAX) {
@@ -22,10 +34,7 @@ public final class Suggestion {
         }
       }
     }
-    if (nearestDistance <= Math.max(1, Math.min(3, typed.length() / 3))) {
-      return "did you mean " + nearest + "?";
-    }
-    return "known here: " + String.join(", ", known);
+    return nearestDistance <= distanceMax ? Optional.of(nearest) : Optional.empty();
   }
 
   /** Returns the Damerau-Levenshtein distance of two words. */

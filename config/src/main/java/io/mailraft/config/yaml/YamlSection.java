@@ -262,14 +262,15 @@ public final class YamlSection {
 
   private void noteDefault(String key, String value) {
     if (problems.notesSettings()) {
-      problems.add(new Setting(name(key), value, Setting.DEFAULT));
+      problems.add(new Setting(name(key), value, Setting.DEFAULT), line);
     }
   }
 
   /** Notes the value of a key that a source sets, as it is written there. */
   private void noteGiven(String key, Node node) {
     if (problems.notesSettings()) {
-      problems.add(new Setting(name(key), text(node), problems.position(problems.line(node))));
+      int at = problems.line(node);
+      problems.add(new Setting(name(key), text(node), problems.position(at)), at);
     }
   }
 

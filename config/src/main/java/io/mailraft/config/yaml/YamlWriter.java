@@ -47,7 +47,7 @@ public final class YamlWriter {
    *
    * @param settings maps, lists, strings, numbers and booleans
    */
-  public static String write(Map<String, ?> settings) {
+  public static String write(Map<?, ?> settings) {
     return settings.isEmpty() ? "" : write(new StandardRepresenter(FORMAT).represent(settings));
   }
 

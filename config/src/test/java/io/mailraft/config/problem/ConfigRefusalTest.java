@@ -300,7 +300,7 @@ final class ConfigRefusalTest {
             "f:3: smtp[1].name: 'feeder' is already the name of the listener in line 2; use a different one"),
         refusal(
             "smtp:\n- {name: a}\n- {name: b}",
-            "f:3: smtp[1].listen: 127.0.0.1:2525 is already used by the listener 'a'; use a different one"),
+            "f:3: smtp[1].listen: 127.0.0.1:2525 is already used by smtp[0].listen (127.0.0.1:2525); change one of the ports"),
         // YAML.
         refusal(
             "node: {id: n1",

@@ -83,7 +83,7 @@ public final class TestNode implements AutoCloseable {
   private final InstantSource clock;
   private final Inbox inbox;
   private final FakeDnsServer dns;
-  private final LoadedConfig loaded;
+  private LoadedConfig loaded;
   private final HttpCaller http;
   private final AdminClient admin;
   private Optional<Node> node = Optional.empty();
@@ -248,6 +248,16 @@ public final class TestNode implements AutoCloseable {
         throw failure;
       }
     }
+  }
+
+  /** Restarts the node like {@code mailraft start}: it reads its files, and follows them. */
+  public void restartWithFiles() throws ConfigException, IOException, InterruptedException {
+    stop();
+    ConfigSources sources = ConfigSources.of(Optional.of(directory.resolve("mailraft.yaml")));
+    loaded = ConfigLoader.load(sources);
+    openNode();
+    instance().follow(sources, "restart it");
+    start();
   }
 
   /** Stops the node. Its data, its ports and the inbox remain for the next start. */

@@ -1,7 +1,13 @@
 package io.mailraft.ops.document;
 
 import io.mailraft.api.admin.ApplyDocumentRequest;
+import io.mailraft.api.admin.DocumentsGrpc;
+import io.mailraft.api.admin.GetDocumentRequest;
+import io.mailraft.api.admin.GetDocumentResponse;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.config.problem.ConfigException;
+import io.mailraft.config.yaml.YamlEditor;
+import io.mailraft.config.yaml.YamlPatch;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.runtime.file.FileErrors;
@@ -13,13 +19,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** Replaces the cluster document. */
+/** Replaces the cluster document, or some of its keys. */
 @Command(
     name = "apply",
     description = {
@@ -40,41 +47,67 @@ final class ConfigApplyCommand extends AdminCommand implements Callable<Integer>
   @Option(
       names = {"-f", "--file"},
       paramLabel = "FILE",
-      required = true,
       description = "The document, a YAML file; - reads standard input.")
-  private String file = STDIN;
+  private Optional<String> file = Optional.empty();
+
+  @Option(
+      names = "--patch",
+      paramLabel = "YAML",
+      description =
+          "Changes only these keys of the current document, like '{zones: {default: {port: 587}}}'."
+              + " The value null removes a key.")
+  private Optional<String> patch = Optional.empty();
 
   @Mixin private DocumentChangeOptions change = new DocumentChangeOptions();
 
   @Override
   public Integer call() throws AdminException {
-    ApplyDocumentRequest.Builder request =
-        ApplyDocumentRequest.newBuilder()
-            .setYaml(read())
-            .setName(file.equals(STDIN) ? "stdin" : file);
-    return change.apply(this, request, "");
+    if (file.isPresent() == patch.isPresent()) {
+      throw invalid("give either --file or --patch");
+    }
+    return change.apply(
+        this, file.isPresent() ? whole(file.get()) : patched(patch.orElseThrow()), "");
   }
 
-  private String read() {
+  private ApplyDocumentRequest.Builder whole(String name) {
+    return ApplyDocumentRequest.newBuilder()
+        .setYaml(read(name))
+        .setName(name.equals(STDIN) ? "stdin" : name);
+  }
+
+  private ApplyDocumentRequest.Builder patched(String text) throws AdminException {
+    try {
+      YamlPatch changes = YamlPatch.parse(text, "--patch");
+      GetDocumentResponse current =
+          rpc(DocumentsGrpc.getGetDocumentMethod(), GetDocumentRequest.getDefaultInstance());
+      return ApplyDocumentRequest.newBuilder()
+          .setYaml(changes.applyTo(YamlEditor.of(current.getYaml(), "cluster document")).text())
+          .setExpectedVersion(current.getVersion());
+    } catch (ConfigException e) {
+      throw invalid(ConsoleText.printable(String.valueOf(e.getMessage())), e);
+    }
+  }
+
+  private String read(String file) {
     byte[] bytes;
     try (InputStream in = file.equals(STDIN) ? System.in : Files.newInputStream(Path.of(file))) {
       bytes = in.readNBytes(TEXT_BYTES_MAX + 1);
     } catch (NoSuchFileException e) {
-      throw invalidFile("no such file", e);
+      throw invalidFile(file, "no such file", e);
     } catch (IOException e) {
-      throw invalidFile("cannot be read: " + FileErrors.text(e), e);
+      throw invalidFile(file, "cannot be read: " + FileErrors.text(e), e);
     }
     if (bytes.length > TEXT_BYTES_MAX) {
-      throw invalidFile("is too large for a cluster document", new IOException("too large"));
+      throw invalidFile(file, "is too large for a cluster document", new IOException("too large"));
     }
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException e) {
-      throw invalidFile("is not UTF-8 text", e);
+      throw invalidFile(file, "is not UTF-8 text", e);
     }
   }
 
-  private ParameterException invalidFile(String problem, IOException cause) {
+  private ParameterException invalidFile(String file, String problem, IOException cause) {
     return invalid(ConsoleText.printable(file) + ": " + ConsoleText.printable(problem), cause);
   }
 }

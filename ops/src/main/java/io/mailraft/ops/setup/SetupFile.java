@@ -98,7 +98,7 @@ final class SetupFile {
                   ProgramResult.of(script, "config", "check", "-c", copy.toString());
               if (result.status() != 0) {
                 throw new ConfigException(
-                    "nothing was changed, because the user of the node could not start it with the new settings:\n"
+                    "nothing was changed, because the check of the new settings, as the user of the node, has failed:\n"
                         + result.output());
               }
               return result;

@@ -29,8 +29,6 @@ log:
   level: info                   # error, warn, info or debug
   format: text                  # text or json
 
-# The first cluster document. After the first start, change it with "mailraft config edit" (docs/reference/cluster-document.md).
-zones:
-  default:
-    port: 25                    # of the MX hosts, or of the next hop
-    # host: smarthost.example.com   # send all mail to this server instead of the MX hosts
+# Zones, a smarthost, limits and webhooks are settings of the cluster (docs/reference/cluster-document.md). Change them on the running node:
+#   mailraft config edit -d DIR
+#   mailraft config apply -d DIR --patch '{zones: {default: {host: smarthost.example.com}}}'

@@ -60,6 +60,13 @@ public final class DocumentHistory {
     return versions;
   }
 
+  /** Returns all stored versions with their texts, oldest first. */
+  public List<ClusterDocument> all() {
+    return versions().reversed().stream()
+        .flatMap(each -> version(each.version()).stream())
+        .toList();
+  }
+
   private static Version version(ClusterDocument document) {
     return new Version(
         document.version(),

@@ -80,6 +80,11 @@ public final class ClusterDocuments {
     return history.get().versions();
   }
 
+  /** Returns all stored versions with their texts, oldest first. */
+  public List<ClusterDocument> all() {
+    return history.get().all();
+  }
+
   /**
    * Waits until this replica has applied a version.
    *

@@ -49,6 +49,11 @@ public final class ClusterMembers {
     this.task = new MembershipTask(replicas, store);
   }
 
+  /** Returns the members and the placement of the shards, as known to this node. */
+  public MemberList current() {
+    return current.list();
+  }
+
   /** Returns all members, and the removed nodes, sorted by name. */
   public List<Member> list() {
     return List.copyOf(current.list().all().values());

@@ -94,7 +94,7 @@ public final class Recovery implements AutoCloseable {
     String node = settings.node().id();
     try (CurrentMembers known = NodeReplicas.members(settings)) {
       List<Shard> shards =
-          IntStream.range(0, NodeReplicas.shards(settings, known))
+          IntStream.range(0, NodeReplicas.shards(settings, known.list()))
               .mapToObj(factory::create)
               .toList();
       RaftRecovery storage =

@@ -1,10 +1,14 @@
 package io.mailraft.queue.recovery;
 
+import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.ControlStateMachine;
+import io.mailraft.queue.control.DocumentHistory;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.host.SalvagedReplica;
 import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.raft.member.StorageMembership;
 import io.mailraft.queue.raft.member.StorageReplacement;
 import io.mailraft.queue.replica.NodeReplicas;
@@ -21,9 +25,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Queue of a stopped node. */
 public final class StoppedQueue {
+  private static final Logger LOG = LoggerFactory.getLogger(StoppedQueue.class);
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private StoppedQueue() {}
@@ -49,10 +56,42 @@ public final class StoppedQueue {
 
   /** Returns whether the other nodes have removed this node, so that its data is not needed. */
   public static boolean isRemoved(QueueSettings settings) throws IOException {
+    return members(settings).isRemoved(settings.node().id());
+  }
+
+  /** Returns the members with which the node would start. Changes no file. */
+  public static MemberList members(QueueSettings settings) throws IOException {
     try (CurrentMembers members =
         CurrentMembers.open(
             NodeReplicas.directory(settings), NodeReplicas.firstMembers(settings))) {
-      return members.list().isRemoved(settings.node().id());
+      return members.list();
+    }
+  }
+
+  /** Returns the number of shards with which the node would start. Changes no file. */
+  public static int shards(QueueSettings settings) throws IOException {
+    return NodeReplicas.shards(settings, members(settings));
+  }
+
+  /**
+   * Returns the readable versions of the cluster document, oldest first. Changes no file of the
+   * node.
+   */
+  public static List<ClusterDocument> documents(QueueSettings settings) throws IOException {
+    MemberList members = members(settings);
+    Optional<Path> control =
+        SalvagedReplica.find(
+            NodeReplicas.directory(settings), settings.cluster().name(), "control", members);
+    if (control.isEmpty()) {
+      return List.of();
+    }
+    try (SalvagedReplica replica =
+        new SalvagedReplica(
+            control.get(),
+            ShardFactory.group(new ControlStateMachine()),
+            members,
+            problem -> LOG.debug("cannot read the control group: {}", problem))) {
+      return new DocumentHistory(replica.read()).all();
     }
   }
 
@@ -69,7 +108,7 @@ public final class StoppedQueue {
     CurrentMembers members = NodeReplicas.members(settings);
     ShardFactory factory = ShardFactory.ofIdleNode(settings, clock, control);
     List<Shard> shards =
-        IntStream.range(0, NodeReplicas.shards(settings, members))
+        IntStream.range(0, NodeReplicas.shards(settings, members.list()))
             .mapToObj(factory::create)
             .toList();
     List<GroupSpec> groups = NodeReplicas.specs(control, shards);

@@ -62,7 +62,6 @@ import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.store.RocksMemory;
 import io.mailraft.queue.traffic.TrafficHistory;
-import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.task.Failures;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
@@ -251,7 +250,8 @@ public final class NodeReplicas implements AutoCloseable {
     ReplicaDifferences differences = new ReplicaDifferences();
     faults.watch(FaultCause.REPLICAS_DIFFER, () -> differences.check(self, reports.all()));
     updateClockMembers();
-    shards.addAll(IntStream.range(0, shards(settings, members)).mapToObj(factory::create).toList());
+    shards.addAll(
+        IntStream.range(0, shards(settings, members.list())).mapToObj(factory::create).toList());
     shardsForMail.addAll(shards);
     List<GroupSpec> specs = specs(control, shards);
     host =
@@ -419,18 +419,10 @@ public final class NodeReplicas implements AutoCloseable {
    * Returns the number of shards at the start of a node. {@code cluster.shards} has an effect only
    * at the first start. Otherwise, nodes with different settings would have different shards.
    */
-  public static int shards(QueueSettings settings, CurrentMembers members) throws IOException {
+  public static int shards(QueueSettings settings, MemberList members) throws IOException {
     int opened = Math.max(0, StorageMembership.groups(directory(settings)).size() - 1);
-    int placed = members.list().placement().shards().size();
-    int known = Math.max(opened, Math.max(placed, members.list().shards()));
-    int configured = settings.cluster().shards();
-    if (known > 0 && configured > known) {
-      LOG.warn(
-          "cluster.shards has an effect only at the first start, ignored; add shards with {} shards={}",
-          ShellCommand.inQuotes("mailraft shard increase --to %s", configured),
-          known);
-    }
-    return known == 0 ? configured : known;
+    int known = Math.max(opened, Math.max(members.placement().shards().size(), members.shards()));
+    return known == 0 ? settings.cluster().shards() : known;
   }
 
   /**
@@ -508,24 +500,6 @@ public final class NodeReplicas implements AutoCloseable {
     StorageReplacement.completeInterrupted(directory(settings));
     CurrentMembers members = CurrentMembers.open(directory(settings), firstMembers(settings));
     members.checkMember(settings.node().id());
-    List<String> others =
-        settings.cluster().peers().keySet().stream()
-            .filter(node -> members.list().member(node).isEmpty())
-            .sorted()
-            .toList();
-    if (!others.isEmpty()) {
-      LOG.warn(
-          "cluster.peers has nodes that are not members, ignored; add them with \"mailraft node join\""
-              + " nodes={}",
-          String.join(",", others));
-    }
-    int replicas = settings.cluster().replicas();
-    if (members.list().placement().replicas() != replicas && replicas != ClusterConfig.REPLICAS) {
-      LOG.warn(
-          "cluster.replicas has an effect only at the first start, ignored; use {} replicas={}",
-          ShellCommand.inQuotes("mailraft shard set-replicas %s", replicas),
-          members.list().placement().replicas());
-    }
     return members;
   }
 

@@ -42,17 +42,29 @@ public final class FileWatcher {
     void reload() throws IOException;
   }
 
+  /** Loads one group of files, of which a part can stay without effect. */
+  @FunctionalInterface
+  public interface PartialReload {
+    /**
+     * Reads the files.
+     *
+     * @return false if not all is in force; the implementation has then reported the rest
+     * @throws IOException if their content is invalid or unreadable
+     */
+    boolean reload() throws IOException;
+  }
+
   /** Files that are loaded together, and their attributes at the last load. */
   private static final class WatchedFiles {
     private final String description;
     private final Supplier<List<Path>> files;
-    private final Reload reload;
+    private final PartialReload reload;
     private List<String> loadedStamps;
     private long reloads = Reloads.count();
     private long retryNanos;
     private volatile Optional<String> failure = Optional.empty();
 
-    WatchedFiles(String description, Supplier<List<Path>> files, Reload reload) {
+    WatchedFiles(String description, Supplier<List<Path>> files, PartialReload reload) {
       this.description = description;
       this.files = files;
       this.reload = reload;
@@ -83,9 +95,10 @@ public final class FileWatcher {
       reloads = Reloads.count();
       loadedStamps = stamps;
       try {
-        reload.reload();
+        if (reload.reload()) {
+          LOG.info("reloaded {}", description);
+        }
         failure = Optional.empty();
-        LOG.info("reloaded {}", description);
       } catch (IOException | RuntimeException e) {
         onFailure(e, isRequested);
       }
@@ -138,6 +151,17 @@ public final class FileWatcher {
    * @param files returns the files that exist now
    */
   public void add(String description, Supplier<List<Path>> files, Reload reload) {
+    addPartial(
+        description,
+        files,
+        () -> {
+          reload.reload();
+          return true;
+        });
+  }
+
+  /** Like {@link #add(String, Supplier, Reload)}, for files of which a part can have no effect. */
+  public void addPartial(String description, Supplier<List<Path>> files, PartialReload reload) {
     watched.add(new WatchedFiles(description, files, reload));
   }
 

@@ -196,6 +196,35 @@ class NodeSettingsTest {
     Await.until(TIMEOUT, "the address is removed", () -> !command("status").contains("127.0.0.5"));
   }
 
+  @Test
+  void the_command_that_config_check_names_applies_an_edited_key_of_the_cluster_document()
+      throws Exception {
+    settings("mailerDaemon: { name: \"Ann's $relay\" }\n");
+    assertThat(script("check", "config", "check", "-d", directory.toString()).waitFor())
+        .isEqualTo(78);
+    Await.until(
+        TIMEOUT,
+        "the reload fails",
+        () -> text("log.err").contains("reload failed: mailerDaemon.name"));
+    String message = text("check.err");
+    assertThat(message)
+        .endsWith(
+            "run: mailraft config apply --patch '{mailerDaemon: {name: \"Ann'\\''s $relay\"}}' -d "
+                + directory
+                + "\n");
+    assertThat(command("config", "apply", "--patch", "{mailerDaemon: {name: \"Ann's $relay\"}}"))
+        .contains("applied");
+    assertThat(command("config", "get")).contains("Ann's $relay", "192.0.2.1");
+
+    settings("");
+    Await.until(
+        TIMEOUT,
+        "the removal is a problem",
+        () -> command("status").contains("--patch '{mailerDaemon: null}'"));
+    assertThat(command("config", "apply", "--patch", "{mailerDaemon: null}")).contains("applied");
+    assertThat(command("config", "get")).doesNotContain("mailerDaemon");
+  }
+
   private static String greeting() {
     try (Socket client = new Socket(InetAddress.getLoopbackAddress(), ports.get(1));
         BufferedReader in =
