@@ -45,9 +45,12 @@ import io.mailraft.ops.message.SuspendCommand;
 import io.mailraft.ops.message.WebhookCommand;
 import io.mailraft.ops.setup.SetupCommand;
 import io.mailraft.runtime.file.FileErrors;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -135,6 +138,12 @@ public final class Main {
   private static final Map<String, String> HEADINGS =
       Map.of("start", "Nodes", "status", "Cluster", "queue", "Mail", "completion", "Shell");
 
+  /** S_IFMT, S_IFIFO and S_IFSOCK of stat(2). */
+  private static final int FILE_TYPE = 0xf000;
+
+  private static final int PIPE = 0x1000;
+  private static final int SOCKET = 0xc000;
+
   private static final String LOG_CONFIG = "logback.configurationFile";
 
   /** A constant, because a logger without a reference loses its level. */
@@ -152,12 +161,32 @@ public final class Main {
     boolean terminal = Terminal.console().isPresent();
     // Files and pipes get UTF-8 under any locale. Otherwise "config get" could damage a document.
     Charset charset = terminal ? System.out.charset() : StandardCharsets.UTF_8;
-    System.exit(
-        run(
-            new PrintWriter(System.out, true, charset),
-            new PrintWriter(System.err, true, System.err.charset()),
-            terminal ? Ansi.AUTO : Ansi.OFF,
-            args));
+    PrintWriter out = new PrintWriter(System.out, true, charset);
+    PrintWriter err = new PrintWriter(System.err, true, System.err.charset());
+    int status = run(out, err, terminal ? Ansi.AUTO : Ansi.OFF, args);
+    System.exit(checkOutput(status, out, err, Path.of("/dev/stdout")));
+  }
+
+  /**
+   * Returns the exit status of a command, or a failure if its output is cut, as on a full disk. The
+   * reader of a pipe, like {@code head}, may end early, and has its own status.
+   */
+  static int checkOutput(int status, PrintWriter out, PrintWriter err, Path target) {
+    if (status != 0 || !out.checkError() || isPipe(target)) {
+      return status;
+    }
+    err.println(
+        "mailraft: cannot write the output, so it is incomplete; check the free space of the disk");
+    return ExitStatus.FAILED;
+  }
+
+  private static boolean isPipe(Path file) {
+    try {
+      int type = (int) Files.getAttribute(file, "unix:mode") & FILE_TYPE;
+      return type == PIPE || type == SOCKET;
+    } catch (IOException e) {
+      return false; // The output is closed.
+    }
   }
 
   public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {

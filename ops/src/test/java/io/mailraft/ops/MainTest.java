@@ -12,6 +12,8 @@ import io.grpc.okhttp.OkHttpServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.DiagnosticsGrpc;
+import io.mailraft.api.admin.GetStatisticsRequest;
+import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
 import io.mailraft.api.admin.GroupStatus;
@@ -25,6 +27,8 @@ import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.ReplicaChecksum;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.RouteResponse;
+import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.api.admin.StatisticsRow;
 import io.mailraft.api.admin.StatusRequest;
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.admin.SummarizeQueueRequest;
@@ -46,6 +50,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -75,6 +81,13 @@ class MainTest {
   private static final VerifyStateResponse EQUAL =
       VerifyStateResponse.newBuilder().setEqual(true).addReplicas(replica("n1", "abcdef")).build();
 
+  private static final GetStatisticsResponse FIRST_PAGE =
+      GetStatisticsResponse.newBuilder()
+          .addRows(StatisticsRow.newBuilder().setName("news"))
+          .setNext("shop")
+          .build();
+
+  private StatisticsRow lastRow = StatisticsRow.newBuilder().setName("shop").build();
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
   private StatusResponse status = READY;
@@ -139,6 +152,19 @@ class MainTest {
                       return;
                     }
                     reply.onNext(WhyResponse.newBuilder().setId(ID).setMore(true).build());
+                    reply.onCompleted();
+                  }
+                })
+            .addService(
+                new StatisticsGrpc.StatisticsImplBase() {
+                  @Override
+                  public void getStatistics(
+                      GetStatisticsRequest request, StreamObserver<GetStatisticsResponse> reply) {
+                    boolean isFirst = request.getPaged() && request.getCursor().isEmpty();
+                    reply.onNext(
+                        isFirst
+                            ? FIRST_PAGE
+                            : GetStatisticsResponse.newBuilder().addRows(lastRow).build());
                     reply.onCompleted();
                   }
                 })
@@ -230,6 +256,30 @@ class MainTest {
     JsonObject json = JsonParser.parseString(out.toString()).getAsJsonObject();
     assertThat(json.get("node").getAsString()).isEqualTo("n1");
     assertThat(json.getAsJsonArray("problems")).hasSize(2);
+  }
+
+  @Test
+  void an_export_of_the_statistics_has_all_pages_and_fails_if_rows_are_summed() {
+    assertThat(run("stats", "--by", "account", "--csv", "--server", address())).isZero();
+    assertThat(out.toString().lines().map(line -> line.substring(0, line.indexOf(','))))
+        .containsExactly("account", "news", "shop");
+    assertThat(err.toString()).isEmpty();
+
+    lastRow = StatisticsRow.newBuilder().setOther(true).build();
+    assertThat(run("stats", "--by", "account", "--csv", "--server", address())).isEqualTo(1);
+    assertThat(err.toString()).contains("The export is incomplete");
+    assertThat(run("stats", "--by=account", "--csv", "--limit=1", "--server", address())).isZero();
+  }
+
+  @Test
+  void a_command_fails_if_the_disk_of_its_output_is_full() throws IOException {
+    Path full = Path.of("/dev/full");
+    try (PrintWriter cut = new PrintWriter(Files.newOutputStream(full), true, UTF_8)) {
+      int status =
+          Main.run(cut, new PrintWriter(err), Ansi.OFF, "stats", "--csv", "--server", address());
+      assertThat(Main.checkOutput(status, cut, new PrintWriter(err), full)).isEqualTo(1);
+    }
+    assertThat(err.toString()).contains("cannot write the output");
   }
 
   private static Problem problem(String kind, String text) {

@@ -87,12 +87,15 @@ final class SiteList {
       throw new IllegalArgumentException("limit: must be 1 to " + LIMIT_MAX);
     }
     NodeQuestions.Answers answers = nodes.sites(request.getZone());
+    List<SiteView> all =
+        views(answers, request.getZone(), RECENT).stream()
+            .filter(view -> request.getReceiver().isEmpty() || view.isNamed(request.getReceiver()))
+            .toList();
     return ListReceiversResponse.newBuilder()
         .addAllMissingNodes(answers.missing())
+        .setReceiverCount(all.size())
         .addAllReceivers(
-            views(answers, request.getZone(), RECENT).stream()
-                .filter(
-                    view -> request.getReceiver().isEmpty() || view.isNamed(request.getReceiver()))
+            all.stream()
                 .sorted(
                     Comparator.comparingLong(SiteList::refusals)
                         .thenComparingInt(SiteView::waiting)

@@ -38,6 +38,9 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
   /** Queries at a time. Each can have tens of megabytes in the heap (I13). */
   private static final int QUERIES_MAX = 2;
 
+  /** Limit of an export, which is one text in the heap. */
+  private static final int EXPORT_MIB_MAX = 16;
+
   private static final int LINES_DEFAULT = 100;
   private static final int LINES_MAX = 1_000;
   private static final int TEXT_CHARS_MAX = 1_000;
@@ -66,12 +69,21 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
   @Override
   public void exportStatistics(
       GetStatisticsRequest request, StreamObserver<ExportStatisticsResponse> observer) {
-    respond(
-        observer,
-        () ->
-            ExportStatisticsResponse.newBuilder()
-                .setCsv(StatisticsCsv.of(request, read(request)))
-                .build());
+    respond(observer, () -> ExportStatisticsResponse.newBuilder().setCsv(export(request)).build());
+  }
+
+  private String export(GetStatisticsRequest request) throws InterruptedException {
+    StringBuilder text = new StringBuilder();
+    for (StatisticsCsv csv = new StatisticsCsv(request); csv.hasNext(); ) {
+      text.append(csv.add(read(csv.request())));
+      if (text.length() > EXPORT_MIB_MAX << 20) {
+        throw new IllegalArgumentException(
+            "the export has more than "
+                + EXPORT_MIB_MAX
+                + " MiB; shorten the period, or run \"mailraft stats --csv\"");
+      }
+    }
+    return text.toString();
   }
 
   private GetStatisticsResponse read(GetStatisticsRequest request) throws InterruptedException {

@@ -123,7 +123,7 @@ export function Report({ route, filters = {} }) {
     return new Map(named(rows.data).map(({ name, sum }) => [name, rates.trend(sum, recent.get(name)?.steps ?? [], earlier.get(name)?.sum)]));
   }, [rows.data, before.data, last.data]);
   return html`
-    <${PeriodBar} route=${route} exported=${{ ...selected, by, limit: ROWS_MAX, step: by ? "" : period.step }} />
+    <${PeriodBar} route=${route} exported=${{ ...selected, by, step: by ? "" : period.step }} />
     <${Result} call=${total}>
       ${(data) => html`
         <${Figures} sum=${data.total.sum} />

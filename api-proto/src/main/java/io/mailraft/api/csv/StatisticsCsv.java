@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Statistics as CSV (RFC 4180), with a line for each row, or for each step of each row. */
+/**
+ * Export of the statistics as CSV (RFC 4180), page by page. It has a line for each row, or for each
+ * step of each row, and always the same columns.
+ */
 public final class StatisticsCsv {
   /** Name of the row of rare values, for people. */
   public static final String OTHER = "(other)";
@@ -39,10 +42,39 @@ public final class StatisticsCsv {
           .map(category -> category.name().toLowerCase(Locale.ROOT))
           .toList();
 
-  private StatisticsCsv() {}
+  private GetStatisticsRequest request;
+  private boolean hasNext = true;
 
-  /** Returns the response to a request, with the same columns for every request. */
-  public static String of(GetStatisticsRequest request, GetStatisticsResponse response) {
+  /** Starts an export. It has all rows, unless the request has a limit. */
+  public StatisticsCsv(GetStatisticsRequest wanted) {
+    this.request = wanted.toBuilder().setPaged(wanted.getLimit() == 0).clearCursor().build();
+  }
+
+  /** Returns whether a page is missing. */
+  public boolean hasNext() {
+    return hasNext;
+  }
+
+  /** Returns the request for the next page. */
+  public GetStatisticsRequest request() {
+    return request;
+  }
+
+  /** Returns the lines for the response to {@link #request}, and continues with the next page. */
+  public String add(GetStatisticsResponse response) {
+    String text = lines(response);
+    hasNext = !response.getNext().isEmpty();
+    // The default period moves with the time.
+    request =
+        request.toBuilder()
+            .setFromMillis(response.getFromMillis())
+            .setToMillis(response.getToMillis())
+            .setCursor(response.getNext())
+            .build();
+    return text;
+  }
+
+  private String lines(GetStatisticsResponse response) {
     StringWriter text = new StringWriter();
     try (CsvWriter csv = CsvWriter.builder().lineDelimiter(LineDelimiter.LF).build(text)) {
       List<String> header =
@@ -52,7 +84,9 @@ public final class StatisticsCsv {
       TIMES.forEach(time -> header.add("time_" + time));
       CATEGORIES.forEach(category -> header.add("bounced_" + category));
       CATEGORIES.forEach(category -> header.add("deferred_" + category));
-      csv.writeRecord(header);
+      if (request.getCursor().isEmpty()) {
+        csv.writeRecord(header);
+      }
       long stepMillis =
           (request.getStep().equals("hour") ? Duration.ofHours(1) : Duration.ofDays(1)).toMillis();
       for (StatisticsRow row :

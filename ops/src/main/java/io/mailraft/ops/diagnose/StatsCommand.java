@@ -9,6 +9,7 @@ import io.mailraft.api.client.AdminException;
 import io.mailraft.api.csv.StatisticsCsv;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.PastTime;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Option;
     description = {
       "Shows how much mail was accepted, delivered, deferred and bounced in a period, with its rates. --by and the filters can name"
           + " one property, or the receiver and one other property. Hours are kept for 35 days, and days for 400.",
-      "Exit status: 0, 2 if the input is invalid, 3 if the node cannot be reached."
+      "Exit status: 0; 1 if --csv without --limit has the row (other), because rare values were not stored by name; 2 if the input is invalid; 3 if the node cannot be reached."
     })
 public final class StatsCommand extends AdminCommand implements Callable<Integer> {
   private static final List<String> PROPERTIES =
@@ -87,9 +88,8 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
   @Option(
       names = "--limit",
       paramLabel = "N",
-      defaultValue = "50",
-      description = "Rows, up to 5000; the rest is summed (default: ${DEFAULT-VALUE}).")
-  private int limit = 50;
+      description = "Rows, up to 5000; the rest is summed (default: 50; with --csv: all).")
+  private int limit;
 
   @Option(names = "--csv", description = "Print all counts as CSV.")
   private boolean csv;
@@ -116,7 +116,35 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
             .setZone(zone)
             .setSource(source)
             .build();
+    if (csv) {
+      return export(new StatisticsCsv(request));
+    }
     GetStatisticsResponse response = rpc(StatisticsGrpc.getGetStatisticsMethod(), request);
+    printHints(response);
+    output(response, out -> print(response, out));
+    return 0;
+  }
+
+  private int export(StatisticsCsv export) throws AdminException {
+    GetStatisticsResponse page;
+    do {
+      page = rpc(StatisticsGrpc.getGetStatisticsMethod(), export.request());
+      export.add(page).lines().map(ConsoleText::printable).forEach(out()::println);
+    } while (export.hasNext());
+    printHints(page);
+    if (page.getRowsList().stream().noneMatch(StatisticsRow::getOther)) {
+      return 0;
+    }
+    err()
+        .println(
+            "The export is incomplete: the row (other) sums "
+                + (limit == 0
+                    ? "rare values, which were not stored by name."
+                    : "the remaining rows; omit --limit for all."));
+    return limit == 0 ? ExitStatus.FAILED : 0;
+  }
+
+  private void printHints(GetStatisticsResponse response) {
     if (response.getSample()) {
       err().println("This cluster has sample figures, which are invented.");
     }
@@ -126,19 +154,6 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
           .println(
               "No mail to this receiver matches. \"mailraft stats --by receiver\" lists the names.");
     }
-    output(
-        response,
-        out -> {
-          if (csv) {
-            StatisticsCsv.of(request, response)
-                .lines()
-                .map(ConsoleText::printable)
-                .forEach(out::println);
-          } else {
-            print(response, out);
-          }
-        });
-    return 0;
   }
 
   private void print(GetStatisticsResponse response, PrintWriter out) {
@@ -171,8 +186,9 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
           true);
     }
     table.print(out);
-    if (response.getRowCount() > limit) {
-      out.println("%,d of %,d rows; --limit shows more".formatted(limit, response.getRowCount()));
+    long shown = response.getRowsList().stream().filter(row -> !row.getOther()).count();
+    if (response.getRowCount() > shown) {
+      out.println("%,d of %,d rows; --limit shows more".formatted(shown, response.getRowCount()));
     }
   }
 

@@ -28,13 +28,14 @@ import picocli.CommandLine.Parameters;
     description = "Reads the delivery log, which keeps events for longer than timelines.",
     synopsisSubcommandLabel = "COMMAND")
 public final class LogCommand extends AdminCommand {
+  private static final int EVENTS_DEFAULT = 100;
   private static final Duration CALL_TIME_MIN = Duration.ofSeconds(10);
 
   @Command(
       name = "search",
       description = {
         "Prints the events of a recipient, a sender or a message from the files of all nodes, oldest first. --output json prints the lines as they are.",
-        "Exit status: 0; 1 if nothing was found, or the files of a node could not be searched; 2 if the input is invalid; 3 if the node cannot be reached."
+        "Exit status: 0; 1 if nothing was found, the files of a node could not be searched, or more than 100 events match without --limit; 2 if the input is invalid; 3 if the node cannot be reached."
       })
   int search(
       @Parameters(paramLabel = "TEXT", description = "Complete address, Message-ID, or message id.")
@@ -55,10 +56,10 @@ public final class LogCommand extends AdminCommand {
       @Option(
               names = "--limit",
               paramLabel = "N",
-              defaultValue = "100",
-              description = "Number of the newest events, up to 1000 (default: ${DEFAULT-VALUE}).")
-          int limit)
+              description = "Number of the newest events, up to 1000 (default: 100).")
+          Optional<Integer> wanted)
       throws AdminException {
+    int limit = wanted.orElse(EVENTS_DEFAULT);
     if (limit < 1) {
       throw invalid("--limit must be 1 to 1000: " + limit);
     }
@@ -106,7 +107,8 @@ public final class LogCommand extends AdminCommand {
           .println(
               "No event matches. The text must be a complete address, Message-ID or message id.");
     }
-    return lines.isEmpty() || !missing.isEmpty() ? ExitStatus.FAILED : 0;
+    boolean isCut = !missing.isEmpty() || (truncated && wanted.isEmpty());
+    return lines.isEmpty() || isCut ? ExitStatus.FAILED : 0;
   }
 
   private void print(List<String> lines) {

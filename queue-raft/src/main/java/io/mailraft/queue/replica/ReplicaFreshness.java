@@ -131,10 +131,16 @@ public final class ReplicaFreshness {
    * of all groups. Does not block, so a lost majority shows only after the election timeout.
    */
   public Optional<String> outdatedReason() {
-    return groups.get().stream()
-        .filter(group -> group.leader().isEmpty())
+    return replicas.shardGroups().stream()
+        .filter(shard -> !shard.isReadable())
         .findFirst()
-        .map(group -> group.name() + " has no leader")
+        .map(shard ->
+            "no replica of " + shard.name() + " answers, so lists and counts lack its mail")
+        .or(() ->
+            groups.get().stream()
+                .filter(group -> group.leader().isEmpty())
+                .findFirst()
+                .map(group -> group.name() + " has no leader"))
         .or(replicas.progress()::outdatedReason)
         // A lease is renewed only when this node has applied the renewal. So it also expires if the
         // node knows a leader, but its disk hangs or its process was paused.

@@ -1,5 +1,6 @@
 package io.mailraft.queue.statistics;
 
+import com.google.common.collect.Maps;
 import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.StatisticsRow;
@@ -21,7 +22,9 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -51,6 +54,9 @@ public final class StatisticsQuery {
   private final Optional<Property> by;
   private final Map<Property, Predicate<String>> filters = new EnumMap<>(Property.class);
   private final int limit;
+
+  /** First name of the requested page; empty if the rows beyond the limit are summed. */
+  private final Optional<String> page;
 
   /** Length of a step; 0 without steps. */
   private final int stepHours;
@@ -98,7 +104,12 @@ public final class StatisticsQuery {
     if (!owner.all()) {
       filters.merge(Property.ACCOUNT, owner.owner().orElse("")::equals, Predicate::and);
     }
-    this.limit = request.getLimit() == 0 ? LIMIT_DEFAULT : request.getLimit();
+    this.page = Optional.of(request.getCursor()).filter(_ -> request.getPaged());
+    if (page.isEmpty() && !request.getCursor().isEmpty()) {
+      throw new IllegalArgumentException("cursor: needs paged");
+    }
+    int limitDefault = page.isPresent() ? LIMIT_MAX : LIMIT_DEFAULT;
+    this.limit = request.getLimit() == 0 ? limitDefault : request.getLimit();
     if (limit < 1 || limit > LIMIT_MAX) {
       throw new IllegalArgumentException("limit: must be 1 to " + LIMIT_MAX);
     }
@@ -167,8 +178,63 @@ public final class StatisticsQuery {
             .setToMillis(toHour * CountStore.HOUR_MILLIS)
             .setTotal(message("", total))
             .setSample(store.isSample());
-    by.ifPresent(property -> addRows(response, view, property, total));
+    by.ifPresent(property ->
+        page.ifPresentOrElse(
+            first -> addPage(response, view, property, total, first),
+            () -> addRows(response, view, property, total)));
     return response.build();
+  }
+
+  /** Adds the rows with the lowest names from one name on. The last page has the rare values. */
+  private void addPage(
+      GetStatisticsResponse.Builder response,
+      View view,
+      Property property,
+      Series total,
+      String first) {
+    int size = Math.min(limit, STEPS_MAX / Math.max(1, total.steps.size()));
+    NavigableMap<String, Series> rows = new TreeMap<>();
+    Series named = new Series();
+    Series rare = new Series();
+    scan(
+        view,
+        (row, hour) -> {
+          String name = name(view, property, row);
+          boolean isRare = name.equals(CountTable.OTHER);
+          add(isRare ? rare : named, row, hour);
+          if (!isRare && name.compareTo(first) >= 0) {
+            add(rows.computeIfAbsent(name, _ -> new Series()), row, hour);
+            // One further row names the next page.
+            if (rows.size() > size + 1) {
+              rows.pollLastEntry();
+            }
+          }
+        });
+    if (rows.size() > size) {
+      response.setNext(rows.lastKey());
+      rows.pollLastEntry();
+    }
+    CountTable.largestFirst(Maps.transformValues(rows, series -> series.sum))
+        .forEach(row ->
+            response.addRows(
+                message(row.getKey(), Objects.requireNonNull(rows.get(row.getKey())))));
+    if (response.getNext().isEmpty()) {
+      addOther(response, isFiltered(property) ? rest(total, List.of(named), view) : rare);
+    }
+  }
+
+  /**
+   * Returns whether the rest must be computed from the total, because the row of rare values
+   * belongs to no filter. A message can have several tags, so their rows have no total.
+   */
+  private boolean isFiltered(Property property) {
+    return !filters.isEmpty() && property != Property.TAG;
+  }
+
+  private static void addOther(GetStatisticsResponse.Builder response, Series other) {
+    if (other.sum.events() > 0) {
+      response.addRows(message("", other).setOther(true));
+    }
   }
 
   private void addRows(
@@ -193,14 +259,8 @@ public final class StatisticsQuery {
               step(shown.getOrDefault(name(view, property, row), other), hour)
                   .add(row.getCounts()));
     }
-    // The row of rare values belongs to no filter. A message can have several tags, so their rows
-    // have no total.
-    boolean isRest = !filters.isEmpty() && property != Property.TAG;
-    Series rest = isRest ? rest(total, shown.values(), view) : other;
     shown.forEach((name, series) -> response.addRows(message(name, series)));
-    if (rest.sum.events() > 0) {
-      response.addRows(message("", rest).setOther(true));
-    }
+    addOther(response, isFiltered(property) ? rest(total, shown.values(), view) : other);
     response.setRowCount(sums.size());
   }
 

@@ -67,6 +67,8 @@ final class ShardOutTest {
       assertThat(queue.browser().largestDomains(WAITING, DeliveryCounts::total, 4).domains())
           .isEmpty();
       assertThat(queue.scans().tally(Selection.getDefaultInstance(), TestTimeout.MAX)).isPresent();
+      assertThat(queue.freshness().outdatedReason())
+          .hasValue("no replica of shard-0 answers, so lists and counts lack its mail");
       cluster.stop("n5");
       Queue restarted = cluster.start("n5");
       await("ready node", () -> restarted.notReadyReason().isEmpty());

@@ -170,6 +170,24 @@ class StatisticsTest {
   }
 
   @Test
+  void pages_have_each_row_once_with_all_its_counts() throws Exception {
+    queue.addSampleStatistics(
+        List.of(
+            sample(DAY, "c:1", "mx.a", 1),
+            sample(DAY, "b:1", "mx.a", 20),
+            sample(DAY.multipliedBy(2), "b:1", "mx.a", 20),
+            sample(DAY, "d:1", "mx.b", 300),
+            sample(DAY, "", "mx.a", 4)));
+    GetStatisticsRequest.Builder request = by("account").setPaged(true).setLimit(2).setStep("day");
+    GetStatisticsResponse first = read(request);
+    assertThat(delivered(first)).containsExactly("b 40", " 4");
+    GetStatisticsResponse last = read(request.setCursor(first.getNext()));
+    assertThat(delivered(last)).containsExactly("d 300", "c 1");
+    assertThat(last.getNext()).isEmpty();
+    assertThat(delivered(read(request.setReceiver("mx.a")))).containsExactly("c 1");
+  }
+
+  @Test
   void an_account_reads_only_the_counts_of_its_id() throws Exception {
     queue.addSampleStatistics(
         List.of(

@@ -34,7 +34,11 @@ export function Receivers({ route }) {
       />
     </div>
     <${Result} call=${call}>
-      ${(data) => html`<${MissingNodes} names=${data.missingNodes} /><${SiteTable} receivers=${data.receivers} view=${call.path} />`}
+      ${(data) => html`
+        <${MissingNodes} names=${data.missingNodes} />
+        <${SiteTable} receivers=${data.receivers} view=${call.path} />
+        ${data.receiverCount > data.receivers.length && html`<p class="muted">${number(data.receivers.length)} of ${number(data.receiverCount)} receivers, those with the most refusals first.</p>`}
+      `}
     <//>
     <${Limits} />
   `;

@@ -239,20 +239,21 @@ final class SuppressionEndpoints {
   void exportCsv(HttpCall exchange) throws IOException {
     QueryParameters parameters = QueryParameters.of(exchange, "account");
     Optional<String> account = access.readable(exchange, parameters.text("account"));
-    try (Writer out =
+    Writer out =
         new OutputStreamWriter(
-            exchange.stream(MediaType.CSV_UTF_8, OptionalLong.empty()), StandardCharsets.UTF_8)) {
-      SuppressionCsvWriter csv = new SuppressionCsvWriter(out);
-      String next = "";
-      do {
-        SuppressionList.Page page = access.list().list(account, next, SuppressionList.EXPORT_PAGE);
-        for (SuppressionEntry entry : page.entries()) {
-          csv.write(access.shown(entry));
-        }
-        next = page.next();
-      } while (!next.isEmpty());
-      csv.flush();
-    }
+            exchange.stream(MediaType.CSV_UTF_8, OptionalLong.empty()), StandardCharsets.UTF_8);
+    SuppressionCsvWriter csv = new SuppressionCsvWriter(out);
+    String next = "";
+    do {
+      SuppressionList.Page page = access.list().list(account, next, SuppressionList.EXPORT_PAGE);
+      for (SuppressionEntry entry : page.entries()) {
+        csv.write(access.shown(entry));
+      }
+      next = page.next();
+    } while (!next.isEmpty());
+    csv.flush();
+    // Not closed after an exception: the client would take a closed response for a complete one.
+    out.close();
   }
 
   void importCsv(HttpCall exchange) throws IOException, QueueException {

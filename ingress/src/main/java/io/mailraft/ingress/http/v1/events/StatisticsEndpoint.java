@@ -33,7 +33,8 @@ final class StatisticsEndpoint {
   }
 
   void json(HttpCall exchange) throws IOException {
-    GetStatisticsResponse response = read(exchange, request(exchange));
+    GetStatisticsResponse response = read(exchange, request(exchange, false));
+    exchange.hold((long) response.getSerializedSize() * HEAP_FACTOR);
     exchange.jsonStream(json -> write(json, response));
   }
 
@@ -73,14 +74,21 @@ final class StatisticsEndpoint {
   }
 
   void csv(HttpCall exchange) throws IOException {
-    GetStatisticsRequest request = request(exchange);
-    byte[] csv = StatisticsCsv.of(request, read(exchange, request)).getBytes(UTF_8);
-    OutputStream out = exchange.stream(CSV, OptionalLong.of(csv.length));
-    out.write(csv);
+    StatisticsCsv csv = new StatisticsCsv(request(exchange, true));
+    // An invalid request must get its error before the status 200. No later page has more rows.
+    GetStatisticsResponse first = read(exchange, csv.request());
+    exchange.hold((long) first.getSerializedSize() * HEAP_FACTOR);
+    OutputStream out = exchange.stream(CSV, OptionalLong.empty());
+    out.write(csv.add(first).getBytes(UTF_8));
+    while (csv.hasNext()) {
+      out.write(csv.add(read(exchange, csv.request())).getBytes(UTF_8));
+    }
+    // Not closed after an exception: the client would take a closed response for a complete one.
     out.close();
   }
 
-  private static GetStatisticsRequest request(HttpCall exchange) throws InputException {
+  private static GetStatisticsRequest request(HttpCall exchange, boolean isExport)
+      throws InputException {
     QueryParameters parameters =
         QueryParameters.of(exchange, "by", "receiver", "after", "before", "step", "limit");
     return GetStatisticsRequest.newBuilder()
@@ -89,20 +97,17 @@ final class StatisticsEndpoint {
         .setFromMillis(time(parameters, "after"))
         .setToMillis(time(parameters, "before"))
         .setStep(parameters.filter("step").orElse(""))
-        .setLimit(parameters.limit())
+        .setLimit(isExport && parameters.text("limit").isEmpty() ? 0 : parameters.limit())
         .build();
   }
 
   private GetStatisticsResponse read(HttpCall exchange, GetStatisticsRequest request)
       throws IOException {
-    GetStatisticsResponse response;
     try (LongReads.Read read = access.beginRead(exchange)) {
-      response = access.statistics(exchange, request, read);
+      return access.statistics(exchange, request, read);
     } catch (IllegalArgumentException e) {
       throw QueryParameters.invalid("invalid query:", String.valueOf(e.getMessage()), e);
     }
-    exchange.hold((long) response.getSerializedSize() * HEAP_FACTOR);
-    return response;
   }
 
   /** In a request, 0 stands for the default, and not for the year 1970. */
