@@ -1,5 +1,6 @@
 package io.mailraft.delivery.route;
 
+import com.google.common.base.CharMatcher;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.dns.DnsAddresses;
@@ -41,6 +42,10 @@ import org.xbill.DNS.Type;
  * </ul>
  */
 public final class MxResolver {
+  /** DNS allows any byte in a name, but filters and settings can name only these. */
+  private static final CharMatcher NAME_CHARACTERS =
+      CharMatcher.inRange('a', 'z').or(CharMatcher.inRange('0', '9')).or(CharMatcher.anyOf("-_."));
+
   private static final Logger LOG = LoggerFactory.getLogger(MxResolver.class);
   private static final int HOSTS_MAX = 20;
   private static final int HOSTS_MILLIS_MAX = 1000;
@@ -205,12 +210,17 @@ public final class MxResolver {
   private Route ofExchanges(String domain, DnsResolver.Answer.Found answer, int port) {
     List<Record> records = answer.records();
     List<Route.Host> hosts = new ArrayList<>();
+    boolean hasMalformed = false;
 
     for (Record record : records) {
       if (record instanceof MXRecord mx && !mx.getTarget().equals(Name.root)) {
         String name = AsciiCase.lower(mx.getTarget().toString(true));
 
-        hosts.add(new Route.Host(mx.getPriority(), name, Optional.empty()));
+        if (NAME_CHARACTERS.matchesAllOf(name)) {
+          hosts.add(new Route.Host(mx.getPriority(), name, Optional.empty()));
+        } else {
+          hasMalformed = true;
+        }
       }
     }
 
@@ -219,6 +229,10 @@ public final class MxResolver {
             .sorted(Comparator.comparingInt(Route.Host::preference).thenComparing(Route.Host::name))
             .limit(HOSTS_MAX)
             .toList();
+    if (usable.isEmpty() && hasMalformed) {
+      return new Route.Refused(
+          SmtpReply.of(451, "4.4.4", "No MX record of " + domain + " has a valid host name"));
+    }
     if (usable.isEmpty()) {
       return new Route.Refused(
           SmtpReply.of(556, "5.1.10", "Domain " + domain + " accepts no mail (null MX)"));

@@ -55,6 +55,29 @@ class MxResolverTest {
   }
 
   @Test
+  void an_mx_record_without_a_host_name_is_skipped() throws Exception {
+    try (FakeDnsServer server = FakeDnsServer.start()) {
+      server.mx("one.example", 1, "a`id`b.example.com").mx("two.example", 1, "a`id`b.example.com");
+      server.mx("two.example", 2, "mx_2.example.com");
+      List<HostPort> servers = List.of(new HostPort("127.0.0.1", server.port()));
+      MxResolver mxResolver =
+          new MxResolver(
+              new DnsResolver(new DnsConfig(servers, Duration.ofSeconds(3)), Runnable::run),
+              domain -> CompletableFuture.completedFuture(Optional.empty()),
+              new DomainCertificates());
+      ZoneConfig zone = new ZoneConfig("default", 1, Optional.empty(), 25);
+
+      assertThat(mxResolver.find(zone, "one.example", true).join())
+          .isInstanceOfSatisfying(
+              Route.Refused.class,
+              refused -> assertThat(refused.reply().text()).startsWith("451 4.4.4 "));
+      assertThat(mxResolver.find(zone, "two.example", true).join().toString())
+          .contains("mx_2.example.com")
+          .doesNotContain("`");
+    }
+  }
+
+  @Test
   void a_failed_lookup_defers() {
     ExecutorService ended = Executors.newVirtualThreadPerTaskExecutor();
     ended.shutdown();
