@@ -90,7 +90,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "the next hops of {{ $value }} zones accept no mail"
-          description: A fixed host that has worked now refuses all mail, or cannot be reached. The mail waits and expires in the end.
+          description: A fixed host refuses mail, or cannot be reached. The mail waits; refused mail can bounce after a day.
           remedy: "\"mailraft status\" shows the zone and the reply. Check that the host can be reached, and your account there; then run \"mailraft message retry\"."
           runbook: docs/operate/alerts/next-hop-refuses.md
 

@@ -26,6 +26,7 @@ import java.util.Optional;
  * @param flow sender and priority
  * @param weight weight of its tenant
  * @param uncounted part of the age of the message that does not count towards the expiry
+ * @param lastReply reply of the previous attempt; empty if there was none
  */
 public record Claim(
     String messageId,
@@ -43,7 +44,8 @@ public record Claim(
     Incidents incidents,
     Flow flow,
     int weight,
-    Duration uncounted) {
+    Duration uncounted,
+    String lastReply) {
 
   /**
    * Crashes and stalls of processes that worked on a message.
@@ -88,7 +90,8 @@ public record Claim(
         Incidents.NONE,
         Flow.DEFAULT,
         1,
-        Duration.ZERO);
+        Duration.ZERO,
+        "");
   }
 
   /**
@@ -113,7 +116,8 @@ public record Claim(
         incidents,
         flow,
         weight,
-        uncounted);
+        uncounted,
+        lastReply);
   }
 
   /** Begin of the message ids of probes. Ids of messages are hexadecimal. */

@@ -224,7 +224,8 @@ public final class Node implements AutoCloseable {
         .addressCheck()
         .refuseInternalNameServersIf(
             () -> queue.settings().filter(ClusterDocumentSettings::untrustedAccounts).isPresent());
-    this.nextHops = new NextHopAdapter(queue, delivery.nextHops(), metrics);
+    this.nextHops =
+        new NextHopAdapter(queue, delivery.nextHops(), delivery.nextHopRefusals(), metrics);
     ReachabilityAdapter.report(delivery.reachability(), queue.health().faults());
     queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
     queue.health().faults().reportFullZones(delivery::fullZones);
@@ -378,6 +379,7 @@ public final class Node implements AutoCloseable {
             feedback.deliveryLog(),
             ingress.refusedSubmissions(),
             checks,
+            nextHops,
             this::applyAssignment));
     RetryAdapter.follow(queue.entries(), delivery);
     watchdog.start();
@@ -573,7 +575,6 @@ public final class Node implements AutoCloseable {
    * thread.
    */
   private void applyAssignment(NodeAssignment assignment) {
-    nextHops.follow(assignment.settings());
     if (assignment.version() != documentVersion) {
       documentVersion = assignment.version();
       router.set(new Router(assignment.settings().zones(), assignment.settings().routingOrder()));

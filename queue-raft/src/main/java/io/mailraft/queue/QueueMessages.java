@@ -4,6 +4,7 @@ import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.zone.NextHopState;
+import io.mailraft.config.zone.RefusedMail;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
@@ -15,6 +16,7 @@ import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.replica.MessageContent;
 import io.mailraft.queue.replica.NextHopStates;
+import io.mailraft.queue.replica.RefusedMailStore;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.statistics.StatisticsQuery;
 import java.util.Map;
@@ -98,17 +100,25 @@ public interface QueueMessages extends ClusterControl {
    */
   MessageContent open(MessageId id) throws QueueException;
 
-  /** Returns the zones with open mail whose next hop refuses all mail, each with a reply. */
+  /** Returns the zones with open mail whose next hop accepts no mail, each with a reply. */
   default Map<String, String> refusedZones() {
     NextHopStates states = new NextHopStates(entries());
+    RefusedMailStore refusals = new RefusedMailStore(entries());
     Map<String, String> replies = new TreeMap<>();
     for (ZoneConfig zone : settings().orElse(ClusterDocumentSettings.NONE).zones().values()) {
       states
           .read(zone)
           .filter(NextHopState::refusesAll)
+          .map(NextHopState::reply)
+          .or(() ->
+              zone.hosts().stream()
+                  .flatMap(host -> refusals.read(zone, host).stream())
+                  .filter(RefusedMail::isRefusing)
+                  .map(RefusedMail::reply)
+                  .findFirst())
           .filter(_ ->
               !zones().getOrDefault(zone.name(), DeliveryCounts.ZERO).equals(DeliveryCounts.ZERO))
-          .ifPresent(state -> replies.put(zone.name(), state.reply()));
+          .ifPresent(reply -> replies.put(zone.name(), reply));
     }
     return replies;
   }

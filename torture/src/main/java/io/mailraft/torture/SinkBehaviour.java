@@ -39,7 +39,7 @@ final class SinkBehaviour {
   static SinkAction dot(String id, IntSupplier attempt) {
     int bucket = bucket(id);
     if (bucket < 20) {
-      // A reason that may concern all mail is tried again if it follows other failures.
+      // Only a reason that clearly concerns the message bounces at once.
       return SinkAction.reply("552 5.3.4 Message too large");
     }
     if (bucket >= 132 || attempt.getAsInt() > 1) {

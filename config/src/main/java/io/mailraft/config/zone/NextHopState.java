@@ -13,7 +13,9 @@ public record NextHopState(List<Failure> failures, String reply) {
   /** State after an accepted message. */
   public static final NextHopState WORKS = new NextHopState(List.of(), "");
 
-  /** Status codes of deferrals while {@link #refusesAll} is true. They get no test connections. */
+  /**
+   * Status codes of mail that waits after a 5yz reply of a next hop. It gets no test connections.
+   */
   public static final String REFUSES_ALL = "451 4.3.5 ";
 
   private static final int FAILURES_MAX = 3;

@@ -16,6 +16,7 @@ import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.AuthoritativeLookups;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.outcome.DeliveryMetrics;
+import io.mailraft.delivery.outcome.NextHopRefusals;
 import io.mailraft.delivery.outcome.NextHopWatch;
 import io.mailraft.delivery.outcome.OutcomeRecorder;
 import io.mailraft.delivery.proxy.ProxyClients;
@@ -104,7 +105,8 @@ public final class DeliveryEngine implements AutoCloseable {
   private final AddressCheck addresses;
   private final StsPolicies stsPolicies;
   private final ProxyClients proxies;
-  private final NextHopWatch nextHops;
+  private final NextHopWatch nextHops = new NextHopWatch();
+  private final NextHopRefusals nextHopRefusals;
   private final ConversationTracer tracer = new ConversationTracer(InstantSource.system());
   private final Object lock = new Object();
 
@@ -168,7 +170,7 @@ public final class DeliveryEngine implements AutoCloseable {
             background);
     this.sources = new DefaultSources(settings.localAddresses());
     this.proxies = new ProxyClients(dns, settings.tls().secrets(), loops, this::onProxyChange);
-    this.nextHops = new NextHopWatch(loops);
+    this.nextHopRefusals = new NextHopRefusals(settings.clock());
     DomainCertificates domainCertificates = new DomainCertificates();
     DeliveryMetrics metrics = new DeliveryMetrics(registry);
     this.resources =
@@ -192,7 +194,8 @@ public final class DeliveryEngine implements AutoCloseable {
                 new ReceivedHeader(settings.helo(), settings.clock()),
                 new LearnedLimits(),
                 settings.returnPaths()),
-            new OutcomeRecorder(outcomes, metrics, classifier, queue.refusals(), nextHops),
+            new OutcomeRecorder(
+                outcomes, metrics, classifier, queue.refusals(), nextHops, nextHopRefusals),
             metrics,
             loops,
             new SendPermitQueues(queue.permits(), loops),
@@ -364,6 +367,11 @@ public final class DeliveryEngine implements AutoCloseable {
   /** Returns the detector of fixed next hops that refuse all mail. */
   public NextHopWatch nextHops() {
     return nextHops;
+  }
+
+  /** Returns the decision about mail that fixed next hops refuse. */
+  public NextHopRefusals nextHopRefusals() {
+    return nextHopRefusals;
   }
 
   /**

@@ -1,16 +1,17 @@
 package io.mailraft.delivery.outcome;
 
+import com.google.common.collect.Comparators;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.Durations;
-import io.mailraft.config.zone.NextHopState;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.reply.Classification;
+import io.mailraft.delivery.reply.RefusalCause;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
@@ -49,13 +50,16 @@ public final class OutcomeRecorder {
   private final ReplyClassifier classifier;
   private final RefusalListener refusals;
   private final NextHopWatch nextHops;
+  private final NextHopRefusals nextHopRefusals;
 
   public OutcomeRecorder(
       OutcomeSink outcomes,
       DeliveryMetrics metrics,
       ReplyClassifier classifier,
       RefusalListener refusals,
-      NextHopWatch nextHops) {
+      NextHopWatch nextHops,
+      NextHopRefusals nextHopRefusals) {
+    this.nextHopRefusals = nextHopRefusals;
     this.nextHops = nextHops;
     this.outcomes = outcomes;
     this.metrics = metrics;
@@ -66,6 +70,7 @@ public final class OutcomeRecorder {
   /** Reports that the host accepted the message. */
   public void delivered(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     nextHops.onAccepted(activeClaim.claim());
+    nextHopRefusals.onAccepted(activeClaim.claim(), route.hostName(), activeClaim.elapsed());
     countAttempt(activeClaim, Optional.empty());
     report(
         activeClaim,
@@ -90,34 +95,57 @@ public final class OutcomeRecorder {
     }
   }
 
-  /** Reports that the delivery ends because of a refusal, unless a next hop refuses all mail. */
+  /** Reports that the delivery ends because of a refusal, unless it waits for its next hop. */
   void bounced(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     Classification refusal = classifier.classify(route.hostName(), reply);
-    // Replies that this node has made, and the operator's rules, say nothing about the next hop.
-    if (route.host().isEmpty()
-        || (route.connected() && reply.context().stage() == ReplyContext.Stage.CONNECTION)
-        || refusal.basis() == Classification.Basis.OWN_RULE) {
-      bounced(activeClaim, reply, route, refusal);
-      return;
+    if (mayConcernAllMail(activeClaim, reply, route, refusal)) {
+      refusedByNextHop(activeClaim, reply, route, refusal);
+    } else {
+      boolean isUnknown = refusal.unknownRecipients().contains(activeClaim.claim().recipient());
+      bounced(activeClaim, reply, route, refusal.category(), isUnknown);
     }
-    var _ =
-        nextHops
-            .onFailed(activeClaim.claim(), reply, refusal.category())
-            .thenAccept(refusesAll -> {
-              if (refusesAll) {
-                deferredByNextHop(activeClaim, reply, route);
-              } else {
-                bounced(activeClaim, reply, route, refusal);
-              }
-            })
-            .exceptionally(e -> {
-              LOG.error("recording a refusal failed claim={}", activeClaim.claim(), e);
-              return null;
-            });
+  }
+
+  /** Returns whether a fixed next hop has replied with 5yz, and not clearly about this delivery. */
+  private boolean mayConcernAllMail(
+      ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route, Classification refusal) {
+    boolean isOwnReply =
+        route.connected() && reply.context().stage() == ReplyContext.Stage.CONNECTION;
+    return reply.permanent()
+        && !isOwnReply
+        && refusal.basis() != Classification.Basis.OWN_RULE
+        && refusal.cause() != RefusalCause.DELIVERY
+        && nextHopRefusals.isNextHop(activeClaim.claim(), route.hostName());
+  }
+
+  private void refusedByNextHop(
+      ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route, Classification refusal) {
+    // Applications stop mail to an address after a bounce of a mailbox, so none is claimed here.
+    ReplyCategory category =
+        switch (refusal.category()) {
+          case RECIPIENT_UNKNOWN, MAILBOX_FULL, INACTIVE -> ReplyCategory.POLICY;
+          default -> refusal.category();
+        };
+    nextHopRefusals
+        .onRefused(activeClaim.claim(), route.hostName(), cut(reply), refusal.cause())
+        .ifPresentOrElse(
+            wait ->
+                // Like a refused connection, so that the next accepted message brings a retry.
+                deferred(
+                    activeClaim,
+                    wait.text(),
+                    AttemptRoute.withoutConnection(route.source(), route.host()),
+                    category,
+                    wait.atMost()),
+            () -> bounced(activeClaim, reply, route, category, false));
   }
 
   private void bounced(
-      ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route, Classification refusal) {
+      ActiveClaim activeClaim,
+      SmtpReply reply,
+      AttemptRoute route,
+      ReplyCategory category,
+      boolean addressUnknown) {
     if (route.connected()) {
       countAttempt(activeClaim, Optional.empty());
     }
@@ -129,8 +157,8 @@ public final class OutcomeRecorder {
             route.source(),
             route.host(),
             route.details(),
-            refusal.category(),
-            refusal.unknownRecipients().contains(activeClaim.claim().recipient()),
+            category,
+            addressUnknown,
             activeClaim.domainClaims().receiver));
   }
 
@@ -140,54 +168,39 @@ public final class OutcomeRecorder {
    */
   public void deferred(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     Optional<ActiveClaim.Refusal> before = activeClaim.refusal();
-    boolean refusesAll =
-        !route.host().isEmpty()
-            && nextHops.onFailed(activeClaim.claim(), reply, category(reply, route)).getNow(false);
-    if (refusesAll && route.connected() && reply.permanent()) {
-      deferredByNextHop(activeClaim, reply, route);
-    } else if (before.isPresent() && !route.connected()) {
+    Classification refusal = classifier.classify(route.hostName(), reply);
+    if (route.connected()
+        && refusal.cause() == RefusalCause.LIMIT
+        && mayConcernAllMail(activeClaim, reply, route, refusal)) {
+      refusedByNextHop(activeClaim, reply, route, refusal);
+      return;
+    }
+    if (!route.host().isEmpty()) {
+      nextHops.onFailed(activeClaim.claim(), reply, refusal);
+    }
+    if (before.isPresent() && !route.connected()) {
       String text = cut(before.get().reply()) + " (no other host available: " + cut(reply) + ")";
       AttemptRoute routeBefore = before.get().route();
-      deferred(activeClaim, text, routeBefore, category(before.get().reply(), routeBefore));
+      ReplyCategory category =
+          classifier.classify(routeBefore.hostName(), before.get().reply()).category();
+      deferred(activeClaim, text, routeBefore, category);
     } else {
-      deferred(activeClaim, text(activeClaim, reply), route, category(reply, route));
+      deferred(activeClaim, text(activeClaim, reply), route, refusal.category());
     }
-  }
-
-  private ReplyCategory category(SmtpReply reply, AttemptRoute route) {
-    return classifier.classify(route.hostName(), reply).category();
-  }
-
-  /** Counts like a refused connection, so that the mail follows when the outage ends. */
-  private void deferredByNextHop(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
-    deferred(
-        activeClaim,
-        NextHopState.REFUSES_ALL + "The next hop refuses all mail: " + cut(reply),
-        AttemptRoute.withoutConnection(route.source(), route.host()),
-        category(reply, route));
-  }
-
-  /** Returns the reply of the host, with the reply of the host that was tried before. */
-  private static String text(ActiveClaim activeClaim, SmtpReply reply) {
-    return activeClaim
-        .refusal()
-        .map(before ->
-            cut(reply)
-                + " (first tried "
-                + before.route().host()
-                + ": "
-                + cut(before.reply())
-                + ")")
-        .orElseGet(reply::text);
-  }
-
-  private static String cut(SmtpReply reply) {
-    String text = reply.text();
-    return text.length() <= PART_CHARS_MAX ? text : text.substring(0, PART_CHARS_MAX) + "...";
   }
 
   private void deferred(
       ActiveClaim activeClaim, String text, AttemptRoute route, ReplyCategory category) {
+    String continued = WaitingText.continued(activeClaim.claim(), text);
+    deferred(activeClaim, continued, route, category, Optional.empty());
+  }
+
+  private void deferred(
+      ActiveClaim activeClaim,
+      String text,
+      AttemptRoute route,
+      ReplyCategory category,
+      Optional<Duration> delayMax) {
     Claim claim = activeClaim.claim();
     ReceiverSettings settings = activeClaim.domainClaims().settings;
     long ageMillis =
@@ -229,6 +242,7 @@ public final class OutcomeRecorder {
       if (unreachable && claim.attempts() == 0) {
         delay = untilZoneChange(activeClaim, delay);
       }
+      delay = Comparators.min(delay, delayMax.orElse(delay));
       if (timeLeft.isPresent() && delay.compareTo(timeLeft.get()) >= 0) {
         // The regular retry would be too late.
         delay = timeLeft.get().dividedBy(2);
@@ -246,6 +260,25 @@ public final class OutcomeRecorder {
               nextZone,
               activeClaim.domainClaims().receiver));
     }
+  }
+
+  /** Returns the reply of the host, with the reply of the host that was tried before. */
+  private static String text(ActiveClaim activeClaim, SmtpReply reply) {
+    return activeClaim
+        .refusal()
+        .map(before ->
+            cut(reply)
+                + " (first tried "
+                + before.route().host()
+                + ": "
+                + cut(before.reply())
+                + ")")
+        .orElseGet(reply::text);
+  }
+
+  private static String cut(SmtpReply reply) {
+    String text = reply.text();
+    return text.length() <= PART_CHARS_MAX ? text : text.substring(0, PART_CHARS_MAX) + "...";
   }
 
   private static Optional<AutomationRule> unreachableRule(ActiveClaim activeClaim) {

@@ -16,6 +16,7 @@ import java.util.Set;
  * @param scope what the refusal says about other mail
  * @param unknownRecipients recipients of which the refusal says that exactly this address does not
  *     exist
+ * @param cause what the refusal means if the host is a fixed next hop
  */
 public record Classification(
     ReplyCategory category,
@@ -25,7 +26,8 @@ public record Classification(
     String rule,
     String text,
     Scope scope,
-    Set<String> unknownRecipients) {
+    Set<String> unknownRecipients,
+    RefusalCause cause) {
 
   /** What a classification is based on. */
   public enum Basis {

@@ -107,6 +107,7 @@ public final class RuleClassifier implements ReplyClassifier {
             && (reply.context().stage() != ReplyContext.Stage.CONTENT
                 || match(rules, mxHost, replyText.withoutContent(), permanent).meaning().category()
                     == category);
+    Set<String> refused = subject.refusedAddresses();
     return new Classification(
         category,
         action,
@@ -115,7 +116,8 @@ public final class RuleClassifier implements ReplyClassifier {
         match.rule(),
         text,
         scope,
-        unknown ? subject.refusedAddresses() : Set.of());
+        unknown ? refused : Set.of(),
+        RefusalCause.of(replyText, reply.context(), category, !refused.isEmpty()));
   }
 
   /**

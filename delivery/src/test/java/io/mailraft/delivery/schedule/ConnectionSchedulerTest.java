@@ -106,7 +106,8 @@ final class ConnectionSchedulerTest implements Site.Listener {
             new Claim.Incidents(0, 0, false),
             flow,
             1,
-            Duration.ZERO);
+            Duration.ZERO,
+            "");
     Site site = sites.of(MxResolver.ofHost(plan.config(), domain), domain, Optional.empty());
     hosts.put(site, new Host(InetAddress.ofLiteral("2001:db8::" + address), time));
     sites.add(

@@ -85,7 +85,8 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               incidents(delivery),
               flow,
               queue.weight(flow.sender().account()),
-              Duration.ofMillis(delivery.uncountedMillis())));
+              Duration.ofMillis(delivery.uncountedMillis()),
+              delivery.delivery().getReply()));
     }
     return claims;
   }

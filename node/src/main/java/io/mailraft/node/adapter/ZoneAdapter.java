@@ -45,6 +45,7 @@ public final class ZoneAdapter implements Queue.Host {
   private final Queue queue;
   private final DeliveryEngine delivery;
   private final DeliveryWork work;
+  private final NextHopAdapter nextHops;
   private final Consumer<NodeAssignment> onApplied;
   private final DeliveryDiagnostics diagnostics;
   private final NodeAnswers answers;
@@ -70,7 +71,9 @@ public final class ZoneAdapter implements Queue.Host {
       DeliveryLog log,
       RefusedSubmissions refused,
       HealthChecks checks,
+      NextHopAdapter nextHops,
       Consumer<NodeAssignment> onApplied) {
+    this.nextHops = nextHops;
     this.work = work;
     this.self = self;
     this.sink = sink;
@@ -99,6 +102,7 @@ public final class ZoneAdapter implements Queue.Host {
       delivery.suspend(new SuspensionAdapter(suspendedTargets, queue.suspensions()));
     }
     delivery.follow(RefusalAdapter.actions(assignment, self));
+    nextHops.follow(assignment.settings());
     delivery.zones(zones);
     if (hasChanged) {
       delivery.forgetFailures();

@@ -48,6 +48,7 @@ class ForeignTextTest {
                 receivers:
                   default:
                     automation: [{ when: ip_blocklisted, times: 2, do: pause_source }]
+                replies: [{ match: for good, action: bounce }] # Unclear refusals would wait.
                 suppression: { unknownRecipients: 90d }
                 """);
   }
@@ -100,11 +101,11 @@ class ForeignTextTest {
       quoteCharacter = '`',
       value = {
         "RCPT|550 5.1.1 User unknown|true|true",
-        "RCPT|550 5.1.1 <shop@example.com>... User unknown|false|false",
-        "RCPT|550 5.1.1 Sender address rejected: User unknown in local table|false|false",
-        "RCPT|550 5.1.0 - Unknown address error 550-'5.7.1 Access denied'|false|false",
-        "MAIL|550 5.1.1 User unknown|false|false",
-        "DATA|550 5.1.1 User unknown|false|false",
+        "RCPT|550 5.1.1 <shop@example.com>... User unknown for good|false|false",
+        "RCPT|550 5.1.1 Sender address rejected: User unknown in local table for good|false|false",
+        "RCPT|550 5.1.0 - Unknown address error 550-'5.7.1 Access denied for good'|false|false",
+        "MAIL|550 5.1.1 User unknown for good|false|false",
+        "DATA|550 5.1.1 User unknown for good|false|false",
         "DOT|554 delivery error: This user doesn't have a mail.example account (FIRST)|true|false"
       })
   void only_a_refusal_of_exactly_this_address_suppresses_it(

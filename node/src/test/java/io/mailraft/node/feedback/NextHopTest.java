@@ -18,13 +18,16 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -100,19 +103,55 @@ final class NextHopTest {
   }
 
   @Test
-  void other_refusals_still_bounce() throws Exception {
+  void a_single_refused_message_waits_until_the_host_accepts_another_one() throws Exception {
     try (SmtpSink sink = sink("127.0.0.1", 0);
         TestNode node = TestNode.in(directory).start(zone(sink, ""))) {
-      SinkScript spam = SinkScript.at(SessionStage.DOT, SinkAction.reply("554 5.7.1 Spam"));
-      script = spam;
-      expect(node, 4, "bounced");
-      script = SinkScript.OBEDIENT;
-      expect(node, 1, "delivered");
+      script = SinkScript.atRecipient("r0@example.net", SinkAction.reply("554 Computer says no"));
+      String id = send(node, 1).getFirst();
+      assertThat(node.outcomes(id)).containsExactly("deferred");
+      assertThat(why(node, id)).contains("Waiting for next hop 127.0.0.1", "Computer says no");
+      node.awaitProblem("accepts no mail, so the mail waits: 554 Computer says no");
+      node.stop();
+      node.start();
+      assertThat(retried(node, id)).containsExactly("deferred");
+
       script = SinkScript.at(SessionStage.RCPT, SinkAction.reply("550 5.1.1 User unknown"));
-      expect(node, 5, "bounced");
-      script = spam;
       expect(node, 1, "bounced");
+      script = SinkScript.atRecipient("r0@example.net", SinkAction.reply("554 Computer says no"));
+      expect(node, 1, "delivered");
+      assertThat(retried(node, id)).containsExactly("bounced");
+      assertThat(node.message(id)).contains("\"554 Computer says no\"");
     }
+  }
+
+  @Test
+  void refused_mail_bounces_after_a_day_and_does_not_suppress_its_recipient() throws Exception {
+    AtomicReference<Duration> passed = new AtomicReference<>(Duration.ZERO);
+    try (SmtpSink sink = sink("127.0.0.1", 0);
+        TestNode node =
+            TestNode.in(directory)
+                .clock(() -> Instant.now().plus(passed.get()))
+                .start(zone(sink, "") + "delivery: { retry: [3d] }\n")) {
+      SinkScript disabled =
+          SinkScript.at(SessionStage.RCPT, SinkAction.reply("550 Your account does not exist"));
+      script = disabled;
+      String id = send(node, 1).getFirst();
+      assertThat(node.outcomes(id)).containsExactly("deferred");
+      script = SinkScript.at(SessionStage.MAIL, SinkAction.reply("451 4.3.0 Local error"));
+      assertThat(retried(node, id)).containsExactly("deferred");
+      script = disabled;
+      passed.set(Duration.ofHours(23));
+      assertThat(retried(node, id)).containsExactly("deferred");
+      passed.set(Duration.ofHours(24).plusMinutes(1));
+      node.awaitTimeline(id, "bounced");
+      assertThat(node.message(id)).contains("\"550 Your account does not exist\"", "\"policy\"");
+      assertThat(node.http().get("/v1/suppressions.csv").body()).doesNotContain("r0@");
+    }
+  }
+
+  private static Set<String> retried(TestNode node, String id) throws Exception {
+    node.retry(id);
+    return node.outcomes(id);
   }
 
   @Test

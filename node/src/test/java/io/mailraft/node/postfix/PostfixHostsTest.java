@@ -130,11 +130,10 @@ final class PostfixHostsTest {
           stage,
           "421 4.3.2 closing",
           "451 4.3.0 local error",
-          "550 5.7.1 not wanted",
-          "554",
-          "550 4.2.2 not now",
-          "250-ok\n451 4.3.0 not stored",
-          "550-first\n550-\n550 ");
+          "250-ok\n451 4.3.0 not stored");
+      String unclear = stage == CONNECT ? "refusal" : "unclear-refusal";
+      replies(unclear, stage, "550 5.7.1 not wanted", "554", "550-first\n550-\n550 ");
+      replies(stage == RCPT ? "refusal" : unclear, stage, "550 4.2.2 not now");
       hosts.put("refusal: close at " + stage, SinkScript.at(stage, SinkAction.CLOSE));
     }
     hosts.put("refusal: close after the content", SinkScript.at(DOT, SinkAction.TAKE_THEN_CLOSE));
@@ -146,12 +145,13 @@ final class PostfixHostsTest {
         "550 5.1.1 User unknown",
         "450 4.2.0 Greylisted",
         "452 4.5.3 Too many recipients",
-        "552 5.2.2 Mailbox full",
-        "550 5.7.25 The IP address has no PTR record");
+        "552 5.2.2 Mailbox full");
+    replies("refusal", DOT, "554 5.7.1 Message rejected as spam", "552 5.3.4 Message too large");
+    replies("unclear-refusal", RCPT, "550 5.7.25 The IP address has no PTR record");
     replies(
         "blocked-source", RCPT, "554 5.7.1 Client host [127.0.0.1] blocked using zen.spamhaus.org");
     replies("rate-limit", RCPT, "550 5.7.1 Rate limit exceeded");
     replies("needs-tls", MAIL, "530 5.7.0 Must issue a STARTTLS command first");
-    replies("no-mail-service", CONNECT, "521 5.3.2 This host does not accept mail");
+    replies("refusal", CONNECT, "521 5.3.2 This host does not accept mail");
   }
 }

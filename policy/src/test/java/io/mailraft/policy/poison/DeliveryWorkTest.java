@@ -64,7 +64,8 @@ class DeliveryWorkTest {
         new Claim.Incidents(0, incidents, false),
         Flow.DEFAULT,
         1,
-        Duration.ZERO);
+        Duration.ZERO,
+        "");
   }
 
   /** Conversion on a virtual thread, like that of a transaction. */

@@ -64,7 +64,8 @@ class SilentHostsTest {
         plain.incidents(),
         new Flow(new Sender("", "other.example"), Priority.NORMAL),
         1,
-        plain.uncounted());
+        plain.uncounted(),
+        plain.lastReply());
   }
 
   /**

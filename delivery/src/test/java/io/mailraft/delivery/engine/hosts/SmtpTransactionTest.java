@@ -469,7 +469,8 @@ class SmtpTransactionTest {
               Claim.Incidents.NONE,
               plain.flow(),
               1,
-              plain.uncounted());
+              plain.uncounted(),
+              plain.lastReply());
       Outcome outcome = rig.deliver(List.of(claim)).getFirst();
       assertThat(outcome.details().orElseThrow().notifies()).isEqualTo(offered);
       assertThat(received.getFirst().mailParameters())
