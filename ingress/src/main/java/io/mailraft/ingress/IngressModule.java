@@ -3,7 +3,6 @@ package io.mailraft.ingress;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.smtp.RecipientDomains;
@@ -89,7 +88,7 @@ public final class IngressModule {
             refused::add);
     this.api = new HttpApi(context, policy, path, audit);
     for (SmtpConfig listener : config.smtp()) {
-      add(listener, path, MailDomain::ofAddress, access.security(listener.tls()));
+      add(listener, path, RecipientDomains.ALL, access.security(listener.tls()));
     }
   }
 

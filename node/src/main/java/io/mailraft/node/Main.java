@@ -5,11 +5,13 @@ import io.mailraft.config.problem.ConfigException;
 import io.mailraft.mail.header.MailLibrary;
 import io.mailraft.queue.raft.member.RemovedNodeException;
 import io.mailraft.queue.store.StoreException;
+import io.mailraft.runtime.shell.CommandArguments;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +51,11 @@ public final class Main {
     if (args.length == 1 && args[0].equals("--version")) {
       out.println("mailraft " + Version.text());
       return LocalCommand.OK;
+    }
+    Optional<String> problem = CommandArguments.problem(args);
+    if (problem.isPresent()) {
+      err.println("mailraft: " + problem.get());
+      return LocalCommand.USAGE;
     }
     List<String> words = List.of(args);
     if (args.length >= 1 && args[0].equals("run-as")) {

@@ -40,6 +40,12 @@ class MainTest {
   }
 
   @Test
+  void an_argument_that_the_locale_has_damaged_is_refused_with_2() {
+    assertThat(run("config", "check", "-c", "b\ufffdro.yaml")).isEqualTo(2);
+    assertThat(err.toString(StandardCharsets.UTF_8)).contains("argument 4", "LC_ALL=C.UTF-8");
+  }
+
+  @Test
   void an_unknown_option_is_refused_with_2_and_a_suggestion() {
     assertThat(run("start", "--confg")).isEqualTo(2);
     assertThat(err.toString(StandardCharsets.UTF_8))

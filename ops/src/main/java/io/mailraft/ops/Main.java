@@ -45,6 +45,7 @@ import io.mailraft.ops.message.SuspendCommand;
 import io.mailraft.ops.message.WebhookCommand;
 import io.mailraft.ops.setup.SetupCommand;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.shell.CommandArguments;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
@@ -54,6 +55,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -190,6 +192,11 @@ public final class Main {
   }
 
   public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
+    Optional<String> problem = CommandArguments.problem(args);
+    if (problem.isPresent()) {
+      err.println("mailraft: " + problem.get());
+      return ExitStatus.USAGE;
+    }
     CommandLine line = definition(args.length == 0 ? "" : args[0]);
     line.setExecutionStrategy(AdminCommand::execute);
     line.setOut(out);

@@ -215,6 +215,24 @@ class MainTest {
   }
 
   @Test
+  void an_argument_that_the_locale_has_damaged_is_refused() {
+    StringWriter errors = new StringWriter();
+    PrintWriter writer = new PrintWriter(errors, true);
+
+    assertThat(
+            Main.run(
+                writer,
+                writer,
+                Ansi.OFF,
+                "suppression",
+                "add",
+                "j\ufffdrgen@example.com",
+                "--help"))
+        .isEqualTo(2);
+    assertThat(errors.toString()).contains("argument 3", "LC_ALL=C.UTF-8");
+  }
+
+  @Test
   void status_begins_with_mail_and_problems_and_shows_raft_only_on_request() {
     assertThat(run("status", "--server", address())).isZero();
     assertThat(out.toString())

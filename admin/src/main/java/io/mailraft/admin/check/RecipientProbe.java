@@ -5,7 +5,7 @@ import io.mailraft.admin.check.DeliveryProbes.Target;
 import io.mailraft.admin.check.dns.DnsFailureException;
 import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import io.mailraft.admin.check.dns.ResolverLookups;
-import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.DeliveryEngine;
@@ -83,12 +83,8 @@ public final class RecipientProbe {
    */
   public Result run(String recipient, String sender, String zone, Duration timeout)
       throws InterruptedException {
-    String domain =
-        MailDomain.ofAddress(recipient)
-            .filter(found -> recipient.indexOf('@') > 0)
-            .orElseThrow(() ->
-                new IllegalArgumentException(
-                    "'" + recipient + "' is not an address such as ada@example.net"));
+    MailAddress to = MailAddress.parse(recipient);
+    String from = sender.isEmpty() ? "" : MailAddress.parse(sender).text();
     Router rules = router.get();
     if (!zone.isEmpty() && !rules.zones().contains(zone)) {
       throw new IllegalArgumentException("unknown zone '" + zone + "'");
@@ -96,8 +92,8 @@ public final class RecipientProbe {
     String used =
         zone.isEmpty()
             ? rules
-                .route(new RoutingInput(RoutingHeaders.NONE, sender, Optional.empty(), false))
-                .decide(recipient, domain)
+                .route(new RoutingInput(RoutingHeaders.NONE, from, Optional.empty(), false))
+                .decide(to.text(), to.domain())
                 .zone()
             : zone;
     long epoch =
@@ -111,11 +107,11 @@ public final class RecipientProbe {
     Optional<Outcome> outcome;
     try {
       outcome =
-          probes.run(new Target(used, domain, recipient, sender), epoch, engine::offer, timeout);
+          probes.run(new Target(used, to.domain(), to.text(), from), epoch, engine::offer, timeout);
     } catch (BusyException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
-    return result(outcome, used, mx(domain), timeout);
+    return result(outcome, used, mx(to.domain()), timeout);
   }
 
   private List<String> mx(String domain) {

@@ -3,6 +3,7 @@ package io.mailraft.admin.diagnose;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.api.admin.RefusedSubmission;
 import io.mailraft.api.admin.RefusedSubmissionList;
+import io.mailraft.config.address.AddressFilter;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -74,7 +75,7 @@ public final class RefusedSubmissionsEndpoint {
   private void serve(HttpCall exchange) throws IOException {
     QueryParameters parameters = QueryParameters.of(exchange, "address", "limit");
     Optional<String> address = parameters.filter("address");
-    if (address.filter(text -> text.indexOf('@') < 0).isPresent()) {
+    if (address.filter(text -> !AddressFilter.isValid(text)).isPresent()) {
       throw QueryParameters.invalid(
           "address", "must be an address such as ada@example.net, or @ and a domain");
     }

@@ -6,7 +6,7 @@ import io.mailraft.api.admin.RecipientRoute;
 import io.mailraft.api.admin.RefusedZone;
 import io.mailraft.api.admin.RouteRequest;
 import io.mailraft.api.admin.RouteResponse;
-import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.MimeLimits;
@@ -90,7 +90,8 @@ public final class RouteRpc {
     RouteResponse.Builder response =
         RouteResponse.newBuilder().setListener(listener.name()).setTrusted(trusted);
     for (String recipient : request.getRecipientsList()) {
-      ZoneDecision decision = routing.decide(recipient, domain(recipient));
+      MailAddress address = MailAddress.parse(recipient);
+      ZoneDecision decision = routing.decide(address.text(), address.domain());
       if (!account.limits().allowsZone(decision.zone())) {
         throw new IllegalArgumentException(
             "the message would be refused, because the account "
@@ -176,18 +177,7 @@ public final class RouteRpc {
   }
 
   private static String sender(String address) {
-    if (!address.isEmpty() && address.indexOf('@') < 1) {
-      throw new IllegalArgumentException(
-          quoted(address) + " is not a sender address such as user@example.com");
-    }
-    return address;
-  }
-
-  private static String domain(String recipient) {
-    return MailDomain.ofAddress(recipient)
-        .orElseThrow(() ->
-            new IllegalArgumentException(
-                quoted(recipient) + " is not a recipient address such as user@example.com"));
+    return address.isEmpty() ? "" : MailAddress.parse(address).text();
   }
 
   private static Optional<InetAddress> origin(String address) {

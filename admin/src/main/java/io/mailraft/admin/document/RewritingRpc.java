@@ -7,8 +7,7 @@ import io.mailraft.api.admin.RewrittenRecipient;
 import io.mailraft.api.admin.TestRewritingRequest;
 import io.mailraft.api.admin.TestRewritingResponse;
 import io.mailraft.api.log.Recipient;
-import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.document.CurrentSettings;
@@ -36,7 +35,6 @@ import io.mailraft.runtime.memory.HeapReservation;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -78,7 +76,7 @@ public final class RewritingRpc {
               : ClusterDocumentYaml.parse(request.getYaml(), "cluster document");
       SrsSenders forwarding = senders.apply(document);
       return request.getMessage().isEmpty()
-          ? address(request.getAddress(), document, forwarding)
+          ? address(MailAddress.normalized(request.getAddress()), document, forwarding)
           : message(request, document, forwarding);
     } catch (IllegalArgumentException
         | ConfigException
@@ -93,11 +91,9 @@ public final class RewritingRpc {
 
   private static TestRewritingResponse address(
       String address, ClusterDocumentSettings document, SrsSenders forwarding) {
-    if (SmtpPath.parse("<" + address + ">", 0)
-        .filter(path -> !path.address().isEmpty())
-        .isEmpty()) {
-      throw new IllegalArgumentException(
-          "'" + address + "' is not an address like ann@example.com");
+    // Rules also apply to a name without a domain.
+    if (MailAddress.of(address).or(() -> MailAddress.of(address + "@example.com")).isEmpty()) {
+      throw new IllegalArgumentException("'" + address + "' " + MailAddress.problem(address));
     }
     TestRewritingResponse.Builder response = TestRewritingResponse.newBuilder();
     for (AddressTrial.Result result : AddressTrial.of(document.rewriting().addresses(), address)) {
@@ -122,16 +118,8 @@ public final class RewritingRpc {
       throw new IllegalArgumentException(
           "the message has more than " + MESSAGE_BYTES_MAX + " bytes");
     }
-    List<RecipientAddress> recipients = new ArrayList<>();
-    for (String recipient : request.getRecipientsList()) {
-      recipients.add(
-          new RecipientAddress(
-              recipient,
-              MailDomain.ofAddress(recipient)
-                  .orElseThrow(() ->
-                      new IllegalArgumentException(
-                          "'" + recipient + "' is not an address like ann@example.com"))));
-    }
+    List<RecipientAddress> recipients =
+        request.getRecipientsList().stream().map(RecipientAddress::of).toList();
     if (recipients.isEmpty()) {
       throw new IllegalArgumentException("the message has no recipients");
     }
@@ -174,7 +162,8 @@ public final class RewritingRpc {
                   "",
                   true,
                   SenderRights.UNLIMITED),
-              new ClientEnvelope(request.getSender(), recipients, true, true),
+              new ClientEnvelope(
+                  MailAddress.normalized(request.getSender()), recipients, true, true),
               HookDecision.NONE);
     }
     TestRewritingResponse.Builder response =

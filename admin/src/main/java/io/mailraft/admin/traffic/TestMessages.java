@@ -2,8 +2,7 @@ package io.mailraft.admin.traffic;
 
 import io.mailraft.api.admin.SendTestMessageRequest;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
@@ -93,15 +92,15 @@ public final class TestMessages {
    */
   MessageId send(SendTestMessageRequest request, String user, Optional<Account> account)
       throws QueueException, HookException {
-    SmtpPath to = address("to", request.getTo());
-    SmtpPath from =
+    MailAddress to = address("to", request.getTo());
+    MailAddress from =
         address("from", request.getFrom().isEmpty() ? listener.postmaster() : request.getFrom());
     Router rules = router.get();
     Optional<String> zone = Optional.of(request.getZone()).filter(name -> !name.isEmpty());
     if (zone.isPresent() && !rules.zones().contains(zone.get())) {
       throw new IllegalArgumentException("unknown zone '" + zone.get() + "'");
     }
-    byte[] content = content(from.address(), to.address(), request);
+    byte[] content = content(from.text(), to.text(), request);
     boolean smtpUtf8 = from.needsUtf8() || to.needsUtf8();
     SubmissionContext context =
         new SubmissionContext(
@@ -131,28 +130,25 @@ public final class TestMessages {
             new IncomingMessage(context, listener.hostname(), options, share)) {
       HookChain chain = message.hooks();
       HookDecision decision =
-          client.checkSender(chain, LISTENER, from.address(), smtpUtf8, HookDecision.NONE);
+          client.checkSender(chain, LISTENER, from.text(), smtpUtf8, HookDecision.NONE);
       RecipientAddress recipient =
-          new RecipientAddress(to.address(), MailDomain.ofAddress(to.address()).orElseThrow())
-              .with(chain.recipient(client.forHooks(LISTENER), from.address(), to.address()));
+          new RecipientAddress(to.text(), to.domain())
+              .with(chain.recipient(client.forHooks(LISTENER), from.text(), to.text()));
       message.write(content, 0, content.length);
       message.end();
       return message.submit(
           client,
-          new ClientEnvelope(from.address(), List.of(recipient), smtpUtf8, smtpUtf8),
+          new ClientEnvelope(from.text(), List.of(recipient), smtpUtf8, smtpUtf8),
           decision);
     } catch (InvalidContentException e) {
       throw new IllegalArgumentException("the message is not valid", e);
     }
   }
 
-  private static SmtpPath address(String field, String text) {
-    return SmtpPath.parse(text, 0)
-        .filter(path -> path.hasDomain() && path.end() == text.length())
-        .filter(path -> MailDomain.ofAddress(path.address()).isPresent())
+  private static MailAddress address(String field, String text) {
+    return MailAddress.of(text)
         .orElseThrow(() ->
-            new IllegalArgumentException(
-                field + ": '" + text + "' is not an address such as ada@example.net"));
+            new IllegalArgumentException(field + ": '" + text + "' " + MailAddress.problem(text)));
   }
 
   private byte[] content(String from, String to, SendTestMessageRequest request) {

@@ -145,9 +145,8 @@ class RouteRpcTest {
         r -> r.addAllRecipients(Collections.nCopies(1000, "a@b.example")),
         "1001 recipients; expected 1 to 1000");
     assertRejected(
-        r -> r.addRecipients("nobody"),
-        "'nobody' is not a recipient address such as user@example.com");
-    assertRejected(r -> r.setSender("x"), "'x' is not a sender address such as user@example.com");
+        r -> r.addRecipients("nobody"), "'nobody' is not an address such as user@example.com");
+    assertRejected(r -> r.setSender("x"), "'x' is not an address such as user@example.com");
     assertRejected(
         r -> r.addHeaders("no header"), "'no header' is not a header such as \"Name: value\"");
     assertRejected(

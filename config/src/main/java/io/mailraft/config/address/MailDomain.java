@@ -1,8 +1,8 @@
 package io.mailraft.config.address;
 
-import com.google.re2j.Pattern;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
+import io.mailraft.config.value.HostNames;
 import java.net.InetAddress;
 import java.util.Optional;
 
@@ -15,9 +15,6 @@ import java.util.Optional;
 public final class MailDomain {
   private static final int LITERAL_CHARS_MAX = 60;
   private static final String IPV6_TAG = "ipv6:";
-  private static final Pattern IPV4 =
-      Pattern.compile("(0|[1-9][0-9]{0,2})(\\.(0|[1-9][0-9]{0,2})){3}");
-  private static final Pattern IPV6 = Pattern.compile("[0-9a-f:.]*:[0-9a-f:.]*");
 
   private MailDomain() {}
 
@@ -37,6 +34,12 @@ public final class MailDomain {
     return text.startsWith("[") ? literal(text) : DomainName.of(text);
   }
 
+  /** Like {@link #of}, for a domain that a user has typed alone. It can end with a dot. */
+  public static Optional<String> ofInput(String text) {
+    String name = text.strip();
+    return of(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
+  }
+
   /**
    * Returns an address literal as {@code [192.0.2.1]} or {@code [IPv6:2001:db8:0:0:0:0:0:1]},
    * whatever its spelling was (RFC 5321 4.1.3).
@@ -48,15 +51,10 @@ public final class MailDomain {
     String inner = AsciiCase.lower(text.substring(1, text.length() - 1));
     boolean tagged = inner.startsWith(IPV6_TAG);
     String address = tagged ? inner.substring(IPV6_TAG.length()) : inner;
-    if (!(tagged ? IPV6 : IPV4).matcher(address).matches()) {
-      return Optional.empty();
-    }
-    try {
-      String spelled = InetAddress.ofLiteral(address).getHostAddress();
-      // An IPv4-mapped IPv6 address becomes the IPv4 address.
-      return Optional.of(spelled.indexOf(':') < 0 ? "[" + spelled + "]" : "[IPv6:" + spelled + "]");
-    } catch (IllegalArgumentException e) {
-      return Optional.empty(); // Matches the pattern but is out of range, such as 999.1.1.1.
-    }
+    // An IPv4-mapped IPv6 address becomes the IPv4 address.
+    return HostNames.literal(address)
+        .filter(_ -> tagged == address.contains(":"))
+        .map(InetAddress::getHostAddress)
+        .map(spelled -> spelled.contains(":") ? "[IPv6:" + spelled + "]" : "[" + spelled + "]");
   }
 }

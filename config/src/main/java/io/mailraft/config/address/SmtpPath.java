@@ -1,9 +1,5 @@
 package io.mailraft.config.address;
 
-import io.mailraft.config.value.AsciiCase;
-import java.net.Inet4Address;
-import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.util.Optional;
 
 /**
@@ -25,6 +21,9 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
    * forwarders (SRS) contain complete addresses.
    */
   private static final int ADDRESS_OCTETS_MAX = 320;
+
+  /** Character that a decoder has put in the place of invalid bytes. */
+  private static final char REPLACEMENT = '\ufffd';
 
   private static final int DOMAIN_OCTETS_MAX = 255;
   private static final int LABEL_OCTETS_MAX = 63;
@@ -62,8 +61,13 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
           return parse(address.append('>').toString(), 0)
               .map(path -> new SmtpPath(path.address, path.hasDomain, path.needsUtf8, end));
         }
-      } else if (token.kind() == FieldTokenizer.Kind.COMMENT
-          || token.kind() == FieldTokenizer.Kind.BLANKS) {
+      } else if (token.kind() == FieldTokenizer.Kind.COMMENT) {
+        // RFC 5322 4.4 allows it beside a dot or the at sign. Elsewhere, it must not join two
+        // words.
+        boolean isAllowed =
+            isDelimiter(address, address.length() - 1) || isDelimiter(text, start + token.end());
+        address.append(isAllowed ? "" : " ");
+      } else if (token.kind() == FieldTokenizer.Kind.BLANKS) {
         address.append(' ');
       } else if (isComplete || (hasSeparator && token.isAnyOf("<"))) {
         break; // A second mailbox.
@@ -76,6 +80,10 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean isDelimiter(CharSequence text, int position) {
+    return position < text.length() && ".@".indexOf(text.charAt(position)) >= 0;
   }
 
   /** Returns the local part. */
@@ -249,14 +257,13 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
 
     /** Parses an address literal such as {@code [192.0.2.1]} or {@code [IPv6:2001:db8::1]}. */
     private boolean literal() {
-      consume('[');
-      int close = text.indexOf(']', position);
+      int start = position;
+      int close = text.indexOf(']', start);
       if (close < 0) {
         return false;
       }
-      String literal = text.substring(position, close);
       position = close + 1;
-      return isAddress(literal);
+      return MailDomain.of(text.substring(start, position)).isPresent();
     }
 
     /**
@@ -274,7 +281,7 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
             Character.SURROGATE,
             Character.UNASSIGNED ->
             false;
-        default -> true;
+        default -> c != REPLACEMENT;
       };
     }
 
@@ -298,25 +305,6 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
 
     private boolean atEnd() {
       return position == text.length();
-    }
-  }
-
-  static boolean isAddress(String literal) {
-    boolean v6 = AsciiCase.startsWith(literal, "IPv6:");
-    String address = v6 ? literal.substring(5) : literal;
-    for (int i = 0; i < address.length(); i++) {
-      char c = address.charAt(i);
-      boolean plain = c == '.' || (c >= '0' && c <= '9');
-      boolean hex = c < 0x80 && (c == ':' || Character.digit(c, 16) >= 0);
-      if (!plain && !(v6 && hex)) {
-        return false;
-      }
-    }
-    try {
-      InetAddress parsed = v6 ? Inet6Address.ofLiteral(address) : Inet4Address.ofLiteral(address);
-      return v6 ? address.indexOf(':') >= 0 : parsed.getHostAddress().equals(address);
-    } catch (IllegalArgumentException e) {
-      return false; // Not an IP address.
     }
   }
 

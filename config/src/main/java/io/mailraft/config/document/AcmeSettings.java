@@ -34,7 +34,7 @@ public record AcmeSettings(List<String> names, Optional<String> email, URI direc
     AcmeSettings settings =
         new AcmeSettings(
             section.list("names", List.of(), NAMES_MAX, AcmeSettings::name),
-            section.value("email", MailAddress::parse),
+            section.value("email", MailAddress::parseSetting),
             section.value("directory", LETS_ENCRYPT, AcmeSettings::parseDirectory));
     boolean accepted = section.flag("acceptTerms", false);
     if (root.has("acme") && section.isMappingOrAbsent()) {

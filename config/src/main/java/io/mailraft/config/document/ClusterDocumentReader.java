@@ -79,8 +79,8 @@ public final class ClusterDocumentReader {
                 text -> EnumNames.parse(NotificationSettings.Reason.class, text)),
             section.duration("delayAfter", byDefault.delayAfter(), DELAY_MIN, DELAY_MAX),
             mailerDaemon.value("name", byDefault.name(), ClusterDocumentReader::displayName),
-            mailerDaemon.value("address", MailAddress::parse),
-            mailerDaemon.value("postmaster", MailAddress::parse));
+            mailerDaemon.value("address", MailAddress::parseSetting),
+            mailerDaemon.value("postmaster", MailAddress::parseSetting));
     section.end();
     mailerDaemon.end();
     return settings;

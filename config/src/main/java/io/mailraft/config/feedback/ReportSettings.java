@@ -51,7 +51,7 @@ public record ReportSettings(
   public static Optional<ReportSettings> read(YamlSection root, Set<String> zoneNames) {
     YamlSection section = root.section("reports");
     Optional<String> domain = section.value("domain", ReportSettings::domain);
-    Optional<String> postmaster = section.value("postmaster", MailAddress::parse);
+    Optional<String> postmaster = section.value("postmaster", MailAddress::parseSetting);
     List<String> zones = section.list("zones", List.of(), ZONES_MAX, text -> zone(text, zoneNames));
     boolean forward = section.flag("forwardToSender", true);
     long maxQueued = section.size("maxQueuedBytes", QUEUED_BYTES_DEFAULT, 1L << 20, 1L << 40);

@@ -83,7 +83,7 @@ public final class ListenerReader {
             section.value("name", "feeder", ListenerReader::name),
             listen,
             hostname,
-            section.value("postmaster", "postmaster@" + hostname, MailAddress::parse),
+            section.value("postmaster", "postmaster@" + hostname, MailAddress::parseSetting),
             allow,
             proxies,
             xclient,

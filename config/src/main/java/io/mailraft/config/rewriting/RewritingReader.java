@@ -132,7 +132,7 @@ public final class RewritingReader {
   /** Returns a new address. {@code @example.com} is short for {@code *@example.com}. */
   private static String replacement(String text) {
     String address = text.startsWith("@") ? WILDCARD + text : text;
-    var _ = MailAddress.parse(address.replace('*', 'a'));
+    var _ = MailAddress.parseSetting(address.replace('*', 'a'));
     return address;
   }
 
@@ -221,7 +221,7 @@ public final class RewritingReader {
     for (YamlSection section : rewriting.entries("copies", COPY_RULES_MAX)) {
       rules.add(
           new CopyRule(
-              section.selection("to", COPIES_MAX, MailAddress::parse), condition(section)));
+              section.selection("to", COPIES_MAX, MailAddress::parseSetting), condition(section)));
       require(section, "to", "give the address that gets the copies");
       section.end();
     }

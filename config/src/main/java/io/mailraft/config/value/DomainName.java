@@ -5,6 +5,7 @@ import com.google.common.base.Splitter;
 import com.google.common.net.InternetDomainName;
 import io.mailraft.config.problem.ConfigProblems;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * Canonical form of a domain name, used to compare, queue and count: lower case, labels in other
@@ -25,6 +26,11 @@ public final class DomainName {
       return Optional.empty();
     }
     return isPlain(text) ? Optional.of(text) : spelled(text);
+  }
+
+  /** Returns a domain in the form of {@link #of} with U-labels in place of its A-labels. */
+  public static String unicode(String domain) {
+    return LABELS.splitToStream(domain).map(Idna::toULabel).collect(Collectors.joining("."));
   }
 
   /**

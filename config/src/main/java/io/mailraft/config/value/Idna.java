@@ -30,6 +30,7 @@ final class Idna {
   private static final int DOTLESS_I = 0x131;
 
   // Parameters of RFC 3492, section 5.
+  private static final String DIGITS = "abcdefghijklmnopqrstuvwxyz0123456789";
   private static final int BASE = 36;
   private static final int T_MIN = 1;
   private static final int T_MAX = 26;
@@ -160,6 +161,48 @@ final class Idna {
     return output.toString();
   }
 
+  /**
+   * Returns the U-label of a label in lower case (RFC 3492, section 6.2); any other label than a
+   * valid A-label is returned unchanged.
+   */
+  static String toULabel(String label) {
+    if (!label.startsWith(PREFIX)) {
+      return label;
+    }
+    int delimiter = label.lastIndexOf('-');
+    StringBuilder output =
+        new StringBuilder(label.substring(PREFIX.length(), Math.max(PREFIX.length(), delimiter)));
+    long n = INITIAL_N;
+    long index = 0;
+    int bias = INITIAL_BIAS;
+    for (int position = delimiter + 1; position < label.length(); index++) {
+      long before = index;
+      long weight = 1;
+      for (int k = BASE; ; k += BASE) {
+        int digit = position < label.length() ? DIGITS.indexOf(label.charAt(position++)) : -1;
+        index += digit * weight;
+        if (digit < 0 || index > Integer.MAX_VALUE) {
+          return label;
+        }
+        int threshold = Math.clamp(k - bias, T_MIN, T_MAX);
+        if (digit < threshold) {
+          break;
+        }
+        weight *= BASE - threshold;
+      }
+      int points = output.codePointCount(0, output.length()) + 1;
+      bias = adapt((int) (index - before), points, before == 0);
+      n += index / points;
+      index %= points;
+      if (n > Character.MAX_CODE_POINT || Character.getType((int) n) == Character.SURROGATE) {
+        return label;
+      }
+      output.insert(output.offsetByCodePoints(0, (int) index), Character.toString((int) n));
+    }
+    String decoded = output.toString();
+    return toALabel(decoded).equals(Optional.of(label)) ? decoded : label;
+  }
+
   private static void appendInteger(StringBuilder output, int value, int bias) {
     int rest = value;
     for (int k = BASE; ; k += BASE) {
@@ -185,6 +228,6 @@ final class Idna {
   }
 
   private static char digit(int value) {
-    return (char) (value < 26 ? 'a' + value : '0' + value - 26);
+    return DIGITS.charAt(value);
   }
 }

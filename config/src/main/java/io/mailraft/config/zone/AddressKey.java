@@ -1,7 +1,7 @@
 package io.mailraft.config.zone;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 
 /** Form in which routing compares addresses: in lower case, with the canonical domain. */
@@ -18,7 +18,7 @@ public final class AddressKey {
    * @param domain in the form of {@link DomainName}
    */
   public static String of(String localPart, String domain) {
-    return AsciiCase.lower(localPart) + '@' + domain;
+    return MailAddress.key(localPart + '@', domain);
   }
 
   /**
@@ -41,9 +41,13 @@ public final class AddressKey {
 
   private static String parse(String text, int localCharsMin, String examples) {
     int at = text.lastIndexOf('@');
-    return DomainName.of(text.substring(at + 1))
-        .filter(_ -> at >= localCharsMin)
-        .map(domain -> of(text.substring(0, at), domain))
+    // Stored documents can have any local part, and must stay valid.
+    return MailAddress.of(text)
+        .map(MailAddress::key)
+        .or(() ->
+            DomainName.of(text.substring(at + 1))
+                .filter(_ -> at >= localCharsMin)
+                .map(domain -> of(text.substring(0, at), domain)))
         .orElseThrow(() ->
             new IllegalArgumentException(
                 ConfigProblems.quoted(text) + " is not an address, like " + examples));

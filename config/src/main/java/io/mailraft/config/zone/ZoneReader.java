@@ -88,7 +88,7 @@ public final class ZoneReader {
             ZoneSecurityReader.read(section),
             new ZoneIdentity(
                 section.flag("dkim", true),
-                section.value("notificationSender", MailAddress::parse)),
+                section.value("notificationSender", MailAddress::parseSetting)),
             dailyLimit(section, profile));
     section.end();
     return zone;

@@ -2,6 +2,7 @@ package io.mailraft.config.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.config.value.DomainName;
 import java.net.IDN;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +60,14 @@ final class MailDomainTest {
   })
   void anInternationalDomainBecomesItsALabels(String domain, String ascii) {
     assertThat(MailDomain.of(domain)).contains(ascii);
+    assertThat(DomainName.unicode(ascii)).doesNotContain("xn--");
+    assertThat(MailDomain.of(DomainName.unicode(ascii))).contains(ascii);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"xn--a", "xn--abc-", "xn--99999999999999", "xn--a-_b", "xn--n3h"})
+  void an_invalid_a_label_has_no_u_label(String label) {
+    assertThat(DomainName.unicode(label + ".example")).isEqualTo(label + ".example");
   }
 
   @ParameterizedTest
@@ -148,6 +157,7 @@ final class MailDomainTest {
       assertThat(MailDomain.of(text))
           .as("seed %s, round %s", seed, round)
           .contains(IDN.toASCII(text));
+      assertThat(DomainName.unicode(IDN.toASCII(text))).isEqualTo(text);
     }
   }
 

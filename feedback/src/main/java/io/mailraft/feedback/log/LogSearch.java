@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.link.LogAnswer;
 import io.mailraft.api.link.LogQuestion;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MessageIdField;
 import io.mailraft.runtime.json.Json;
@@ -82,7 +83,10 @@ final class LogSearch {
     long endNanos = System.nanoTime() + TIME_MAX.toNanos();
     String text = AsciiCase.lower(MessageIdField.bare(question.getText()));
     List<String> wanted =
-        Stream.concat(Stream.of(text), hashes.get().map(hash -> hash.address(text)).stream())
+        Stream.concat(Stream.of(text), MailAddress.spellings(question.getText()).stream())
+            .distinct()
+            .flatMap(one ->
+                Stream.concat(Stream.of(one), hashes.get().map(hash -> hash.address(one)).stream()))
             .toList();
     Instant oldest = Instant.ofEpochMilli(question.getFromMillis()).minus(CLOCK_TOLERANCE);
     NavigableSet<String> names =

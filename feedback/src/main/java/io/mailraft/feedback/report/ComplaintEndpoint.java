@@ -3,8 +3,8 @@ package io.mailraft.feedback.report;
 import com.fasterxml.jackson.core.JsonToken;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -137,12 +137,13 @@ public final class ComplaintEndpoint implements BlockingCalls.Call {
 
   private static Optional<ListedDelivery> find(
       QueueBrowser browser, MessageId id, String recipient) {
+    String wanted = MailAddress.key(recipient);
     int next = 1;
     List<ListedDelivery> page;
     do {
       page = browser.deliveries(id, next, QueueBrowser.PAGE_MAX);
       for (ListedDelivery delivery : page) {
-        if (AsciiCase.equal(delivery.delivery().getAddress(), recipient)) {
+        if (wanted.equals(MailAddress.key(delivery.delivery().getAddress()))) {
           return Optional.of(delivery);
         }
       }

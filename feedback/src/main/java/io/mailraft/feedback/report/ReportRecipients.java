@@ -54,11 +54,6 @@ public final class ReportRecipients implements RecipientDomains {
   }
 
   @Override
-  public Optional<String> domainOf(String recipient) {
-    return MailDomain.ofAddress(recipient);
-  }
-
-  @Override
   public Optional<Refusal> refusal(String recipient, InetAddress client) {
     ForgeryLimiter forgeries = forwarded.forgeries();
     // The reply must not show whether the address is valid.
@@ -86,7 +81,7 @@ public final class ReportRecipients implements RecipientDomains {
     if (recipient.equals(postmaster)) {
       return Optional.empty();
     }
-    String domain = domainOf(recipient).orElse("");
+    String domain = MailDomain.ofAddress(recipient).orElse("");
     String local = localPart(recipient);
     boolean reports = domain.equals(current.get().domain()) || isReturnPathDomain.test(domain);
     // The signature decides for the domains of accounts, so reports also arrive after such a domain

@@ -9,8 +9,8 @@ import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.log.ReportKind;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.mail.smtp.ReplyContext;
@@ -164,13 +164,10 @@ public final class ReportRecorder {
     return classifier.classify(report.host(), reply(report.reply()).in(context));
   }
 
-  /** Returns whether a report is about the recipient itself, whose domain can have A-labels. */
+  /** Returns whether a report is about the recipient itself, in any spelling. */
   private static boolean isFinalRecipient(ListedDelivery delivery, ParsedReport report) {
-    String address = delivery.delivery().getAddress();
-    String withALabels =
-        address.substring(0, address.lastIndexOf('@') + 1) + delivery.delivery().getDomain();
-    return AsciiCase.equal(report.finalRecipient(), address)
-        || AsciiCase.equal(report.finalRecipient(), withALabels);
+    return MailAddress.key(report.finalRecipient())
+        .equals(MailAddress.key(delivery.delivery().getAddress()));
   }
 
   /** Returns the reply of a bounce, which can begin with an enhanced code only. */

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.compose;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.mail.address.Mailbox;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -25,8 +26,7 @@ public record MailEnvelope(String sender, List<Mailbox> recipients, boolean smtp
   private static List<Mailbox> distinct(Collection<Mailbox> all) {
     Map<String, Mailbox> distinct = new LinkedHashMap<>();
     for (Mailbox mailbox : all) {
-      String local = mailbox.address().substring(0, mailbox.address().lastIndexOf('@'));
-      distinct.putIfAbsent(local + '@' + mailbox.domain(), mailbox);
+      distinct.putIfAbsent(MailAddress.mailbox(mailbox.address(), mailbox.domain()), mailbox);
     }
     return List.copyOf(distinct.values());
   }

@@ -74,7 +74,7 @@ public final class MessageDraftBuilder {
 
   /** Adds a list of addresses, which can be empty. */
   public void addresses(AddressField field, FieldValue list) throws IOException {
-    addresses(field).addAll(AddressList.parseStrict(list.path(), addressList(list, heap), limit));
+    addresses(field).addAll(AddressList.parse(list.path(), addressList(list, heap), limit));
   }
 
   /** Adds an address. */
@@ -96,7 +96,7 @@ public final class MessageDraftBuilder {
   public void envelopeSender(FieldValue address) throws IOException {
     List<Mailbox> senders =
         MessageDraft.mailboxes(
-            AddressList.parseStrict(address.path(), addressList(address, heap), limit));
+            AddressList.parse(address.path(), addressList(address, heap), limit));
     if (senders.size() != 1) {
       throw address.invalid("must be one address; found " + senders.size());
     }

@@ -1,6 +1,7 @@
 package io.mailraft.ingress.smtp;
 
 import com.google.common.base.CharMatcher;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.address.SmtpPath;
 import io.mailraft.ingress.smtp.syntax.MailParameters;
 import io.mailraft.ingress.smtp.syntax.Reply;
@@ -61,11 +62,20 @@ final class MailCommand extends SmtpCommand {
     } else if (parameters.size() > session.listenerContext().context().limits().maxMessageBytes()) {
       refuse(session, named(session, argument, FROM), Reply.TOO_LARGE);
     } else {
-      // Scripts and appliances send names like "root". Postfix completes them, too.
-      String hostname = session.listenerContext().config().hostname();
-      String address = path.get().address();
-      begin(session, path.get().hasDomain() ? address : address + '@' + hostname, parameters);
+      begin(session, sender(session, path.get()), parameters);
     }
+  }
+
+  /**
+   * Returns the address of a path in its normal form. A sender whose domain cannot receive mail
+   * stays as it is.
+   */
+  private static String sender(SmtpSession session, SmtpPath path) {
+    // Scripts and appliances send names like "root". Postfix completes them, too.
+    return path.hasDomain()
+        ? MailAddress.of(path).map(MailAddress::text).orElse(path.address())
+        : MailAddress.normalized(
+            path.address() + '@' + session.listenerContext().config().hostname());
   }
 
   private static void begin(SmtpSession session, String sender, MailParameters parameters) {
@@ -126,9 +136,8 @@ final class MailCommand extends SmtpCommand {
   /** Returns the address in the argument of a refused MAIL or RCPT, also if it is malformed. */
   static String named(SmtpSession session, String argument, String keyword) {
     int start = Math.max(0, pathStart(argument, keyword));
-    String hostname = session.listenerContext().config().hostname();
     return SmtpPath.parseOfClient(argument, start)
-        .map(path -> path.hasDomain() ? path.address() : path.address() + '@' + hostname)
+        .map(path -> sender(session, path))
         .orElseGet(() -> CharMatcher.anyOf("<> ").trimFrom(argument.substring(start)));
   }
 

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.smtp;
 
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.ingress.smtp.syntax.MailParameters;
 import io.mailraft.ingress.smtp.syntax.RcptParameters;
 import io.mailraft.ingress.submission.ClientEnvelope;
@@ -50,16 +50,16 @@ final class MailTransaction implements AutoCloseable {
    * @param hooks decision of hooks about the recipient
    * @return result of the memory reservation
    */
-  Result add(SmtpPath path, String domain, RcptParameters dsn, HookDecision hooks) {
+  Result add(MailAddress address, RcptParameters dsn, HookDecision hooks) {
     RecipientAddress recipient =
         new RecipientAddress(
-            path.address(), domain, dsn.conditions(), dsn.originalRecipient(), hooks);
+            address.text(), address.domain(), dsn.conditions(), dsn.originalRecipient(), hooks);
     Result reserved = heap.take(HEAP_PER_RECIPIENT + HEAP_PER_ADDRESS_BYTE * recipient.textBytes());
     if (reserved != Result.TAKEN) {
       return reserved;
     }
     acceptedRecipients++;
-    if (recipients.putIfAbsent(path.localPart() + '@' + domain, recipient) == null) {
+    if (recipients.putIfAbsent(address.mailbox(), recipient) == null) {
       recipientBytes += recipient.bytes();
     }
     return reserved;

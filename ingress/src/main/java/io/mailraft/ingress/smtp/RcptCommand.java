@@ -1,5 +1,6 @@
 package io.mailraft.ingress.smtp;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.AsciiCase;
@@ -66,18 +67,19 @@ final class RcptCommand extends SmtpCommand {
     if (withDomain.isEmpty()) {
       return Reply.BAD_RECIPIENT;
     }
-    SmtpPath path = withDomain.get();
+
     if (transaction.acceptedRecipients()
             >= session.listenerContext().config().limits().maxRecipients()
         || transaction.full()) {
       return Reply.TOO_MANY_RECIPIENTS;
     }
-    Optional<String> domain = session.listenerContext().domains().domainOf(path.address());
-    if (domain.isEmpty()) {
+    Optional<MailAddress> valid = MailAddress.of(withDomain.get());
+    if (valid.isEmpty()) {
       return Reply.BAD_DOMAIN;
     }
+    MailAddress address = valid.get();
     Optional<RecipientDomains.Refusal> refusal =
-        session.listenerContext().domains().refusal(path.address(), session.client());
+        session.listenerContext().domains().refusal(address.text(), session.client());
     if (refusal.isPresent()) {
       RecipientDomains.Refusal sent =
           refusal.get().forged() && !session.countForgedAddress()
@@ -95,12 +97,12 @@ final class RcptCommand extends SmtpCommand {
                     .clientInfo(transaction.smtpUtf8())
                     .forHooks(session.listenerContext().context().listener()),
                 transaction.sender(),
-                path.address());
+                address.text());
       }
     } catch (HookException e) {
       return Reply.of(e.code(), e.enhanced(), e.text());
     }
-    return switch (transaction.add(path, domain.get(), parameters, decision)) {
+    return switch (transaction.add(address, parameters, decision)) {
       case TAKEN -> Reply.RECIPIENT_OK;
       case NOT_NOW -> Reply.BUSY;
       case NEVER -> Reply.TOO_MANY_RECIPIENTS;

@@ -3,18 +3,10 @@ package io.mailraft.ingress.smtp;
 import java.net.InetAddress;
 import java.util.Optional;
 
-/**
- * Recipients that a listener accepts, and their domains in the canonical form of the queue. By
- * default, a listener relays mail to all valid domains.
- */
-@FunctionalInterface
+/** Recipients that a listener accepts. By default, a listener relays mail to all valid domains. */
 public interface RecipientDomains {
-
-  /**
-   * Returns the domain as a lower-case A-label or an address literal; empty if it is not a valid
-   * mail domain.
-   */
-  Optional<String> domainOf(String recipient);
+  /** Policy of a listener that relays mail. */
+  RecipientDomains ALL = new RecipientDomains() {};
 
   /**
    * Reply to a recipient that the listener does not accept.

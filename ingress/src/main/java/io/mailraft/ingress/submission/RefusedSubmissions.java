@@ -3,7 +3,7 @@ package io.mailraft.ingress.submission;
 import io.mailraft.api.admin.RefusedSubmission;
 import io.mailraft.api.admin.RefusedSubmissionList;
 import io.mailraft.api.link.RefusedQuestion;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.address.AddressFilter;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.runtime.flow.AccountIds;
@@ -22,6 +22,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The submissions that this node has refused recently. They are only in its memory, so a flood of
@@ -226,7 +227,10 @@ public final class RefusedSubmissions {
    * client of an account that has failed to log in (I12).
    */
   public RefusedSubmissionList find(RefusedQuestion question) {
-    String address = question.getAddress();
+    Predicate<String> address =
+        question.getAddress().isEmpty()
+            ? _ -> true
+            : AddressFilter.of(question.getAddress())::matches;
     int limit = Math.min(question.getLimit(), LIMIT_MAX);
     long fromMillis = clock.millis() - keep.toMillis();
     List<Entry> found =
@@ -252,24 +256,19 @@ public final class RefusedSubmissions {
     return entries;
   }
 
-  private static boolean matches(String wanted, RefusedSubmission submission) {
-    return matches(wanted, submission.getSender())
-        || submission.getRecipientsList().stream().anyMatch(address -> matches(wanted, address));
+  private static boolean matches(Predicate<String> wanted, RefusedSubmission submission) {
+    return wanted.test(submission.getSender())
+        || submission.getRecipientsList().stream().anyMatch(wanted);
   }
 
-  private static boolean matches(String wanted, String address) {
-    int start = wanted.startsWith("@") ? Math.max(0, address.lastIndexOf('@')) : 0;
-    return wanted.isEmpty() || AsciiCase.equal(wanted, address.substring(start));
-  }
-
-  private static RefusedSubmission listed(Entry entry, String wanted) {
+  private static RefusedSubmission listed(Entry entry, Predicate<String> wanted) {
     return entry.submission().toBuilder()
         .setTimeMillis(entry.timeMillis())
         .setCount(entry.count())
         .clearRecipients()
         .addAllRecipients(
             entry.submission().getRecipientsList().stream()
-                .sorted(Comparator.comparing(address -> !matches(wanted, address)))
+                .sorted(Comparator.comparing(address -> !wanted.test(address)))
                 .limit(LISTED_RECIPIENTS_MAX)
                 .toList())
         .build();

@@ -1,19 +1,17 @@
 package io.mailraft.mail.address;
 
-import com.google.re2j.Pattern;
 import io.mailraft.config.address.FieldTokenizer;
 import io.mailraft.config.address.FieldTokenizer.Kind;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * Parser of address lists (RFC 5322 3.4): mailboxes with and without names, comments, quoted
  * strings and groups, separated by commas. Semicolons are accepted as separators because people use
- * them, and names without brackets around the address ({@code John Doe j@example.com}), as in
- * Nodemailer.
+ * them. An address after a name needs its brackets, so that {@code john doe@example.com} is
+ * invalid, and not the mailbox of somebody else.
  *
  * <p>Unbalanced delimiters and addresses that {@link Mailbox} does not accept are rejected. The
  * parser does not correct errors.
@@ -21,19 +19,15 @@ import java.util.stream.Collectors;
 public final class AddressList {
   private static final int COMMENT_DEPTH_MAX = 16;
 
-  /** Limit of the words of one address with its name. A word needs 70 times its size as objects. */
+  /** Limit of the words of one address with its name. */
   private static final int WORDS_MAX = 1_000;
-
-  private static final Pattern ADDRESS = Pattern.compile("[^@\"]+@[^@\"]+");
 
   private final String path;
   private final String text;
   private final AddressLimit limit;
   private final FieldTokenizer token;
-  private final boolean needsBrackets;
 
-  private AddressList(String path, String text, AddressLimit limit, boolean needsBrackets) {
-    this.needsBrackets = needsBrackets;
+  private AddressList(String path, String text, AddressLimit limit) {
     this.path = path;
     this.text = text;
     this.limit = limit;
@@ -61,25 +55,10 @@ public final class AddressList {
    */
   public static List<NamedAddress> parse(String path, String text, AddressLimit limit)
       throws InputException {
-    return parse(path, text, limit, false);
-  }
 
-  /**
-   * Parses a list in which an address with a name needs its brackets. So {@code john
-   * doe@example.com} is an invalid address, and not the mailbox of somebody else.
-   *
-   * @throws InputException if the list is invalid or exceeds the limit
-   */
-  public static List<NamedAddress> parseStrict(String path, String text, AddressLimit limit)
-      throws InputException {
-    return parse(path, text, limit, true);
-  }
-
-  private static List<NamedAddress> parse(
-      String path, String text, AddressLimit limit, boolean needsBrackets) throws InputException {
     String unfolded = unfold(text);
     HeaderEncoder.check(path, unfolded, Integer.MAX_VALUE);
-    return new AddressList(path, unfolded, limit, needsBrackets).list(false);
+    return new AddressList(path, unfolded, limit).list(false);
   }
 
   /** Replaces line breaks between addresses, or within a folded field. No others are allowed. */
@@ -120,43 +99,30 @@ public final class AddressList {
     return result;
   }
 
-  /**
-   * Text of the current item: {@code raw} as written without comments, {@code name} as a display
-   * name.
-   */
+  /** Text of the current item, as a display name. */
   private static final class Item {
-    private final List<Word> words = new ArrayList<>();
-    private final StringBuilder raw = new StringBuilder();
     private final StringBuilder name = new StringBuilder();
     private final StringBuilder comment = new StringBuilder();
+    private int words;
     private boolean pendingSpace;
 
-    void word(String written, String decoded) {
-      boolean continues = !pendingSpace && !words.isEmpty();
-      if (!continues) {
-        words.add(new Word(new StringBuilder(), new StringBuilder()));
-      }
-      words.getLast().written().append(written);
-      words.getLast().decoded().append(decoded);
-      raw.append(written);
+    void word(String decoded) {
+      words += pendingSpace || words == 0 ? 1 : 0;
       name.append(pendingSpace && !name.isEmpty() ? " " : "").append(decoded);
       pendingSpace = false;
     }
 
     void space() {
-      raw.append(' ');
       pendingSpace = true;
     }
   }
 
-  /** Text between spaces, as written and without quotes. */
-  private record Word(StringBuilder written, StringBuilder decoded) {}
-
   /** Parses a mailbox or a group. A comment alone yields nothing. */
   private List<NamedAddress> item(boolean inGroup) throws InputException {
     Item item = new Item();
+    int start = token.start();
     for (; !token.atEnd(); token.next()) {
-      if (item.words.size() > WORDS_MAX) {
+      if (item.words > WORDS_MAX) {
         throw invalid("an address has more than " + WORDS_MAX + " words");
       }
       checkToken();
@@ -180,30 +146,14 @@ public final class AddressList {
       } else if (token.kind() == Kind.BLANKS) {
         item.space();
       } else {
-        item.word(token.text(), token.content());
+        item.word(token.content());
       }
     }
-    return plainAddress(item);
-  }
-
-  private List<NamedAddress> plainAddress(Item item) throws InputException {
-    String address = item.raw.toString().strip();
-    if (address.isEmpty()) {
+    String address = text.substring(start, token.start()).strip();
+    if (item.words == 0 || address.isEmpty()) {
       return List.of();
     }
     limit.count(path);
-    // Never an address from quotes: "a@x.example" b@y.example is a mailbox of y.example.
-    List<Word> names = new ArrayList<>(item.words);
-    for (int i = names.size() - 1; i >= 0 && names.size() > 1 && !needsBrackets; i--) {
-      if (ADDRESS.matcher(names.get(i).written()).matches()) {
-        String found = names.remove(i).written().toString();
-        if (names.stream().anyMatch(word -> ADDRESS.matcher(word.written()).matches())) {
-          throw invalid("missing comma between addresses");
-        }
-        String name = names.stream().map(Word::decoded).collect(Collectors.joining(" "));
-        return List.of(Mailbox.of(path, name, found));
-      }
-    }
     return List.of(Mailbox.of(path, item.comment.toString().strip(), address));
   }
 
@@ -231,9 +181,8 @@ public final class AddressList {
       checkToken();
       if (token.kind() == Kind.COMMENT) {
         named.comment.append(token.content());
-      } else {
-        address.append(text, token.start(), token.end());
       }
+      address.append(text, token.start(), token.end());
     }
     for (token.next(); !token.atEnd() && !token.isAnyOf(",;"); token.next()) {
       if (token.kind() == Kind.COMMENT) {

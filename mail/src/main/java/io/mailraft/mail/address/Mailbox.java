@@ -1,23 +1,22 @@
 package io.mailraft.mail.address;
 
-import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Mail address with an optional display name.
  *
  * @param name display name; empty if there is none
- * @param address address as it is written in header and envelope. The domain is an A-label, unless
- *     the local part requires SMTPUTF8 anyway.
+ * @param address address for the header and the envelope; see {@link MailAddress#text}
  * @param domain normalized domain, by which the queue groups deliveries
  */
 public record Mailbox(String name, String address, String domain) implements NamedAddress {
   private static final int NAME_CHARS_MAX = 1_000;
-  private static final int ADDRESS_CHARS_MAX = 400;
+
+  /** Limit of an address with its comments. */
+  private static final int ADDRESS_CHARS_MAX = 400 + NAME_CHARS_MAX;
 
   /**
    * Creates a mailbox after checking its address (RFC 5321 4.1.2, RFC 6531 3.3).
@@ -29,25 +28,12 @@ public record Mailbox(String name, String address, String domain) implements Nam
   public static Mailbox of(String path, String name, String address) throws InputException {
     String displayName = HeaderEncoder.text(path, name, NAME_CHARS_MAX).strip();
     HeaderEncoder.check(path, address, ADDRESS_CHARS_MAX);
-    Optional<SmtpPath> parsed = SmtpPath.parse("<" + address + ">", 0);
-    if (address.isEmpty()
-        || address.startsWith("@")
-        || parsed.isEmpty()
-        || parsed.get().end() != address.length() + 2
-        || !parsed.get().hasDomain()) {
-      throw InputException.field(
-          path, InputException.quoted(address) + " is not an address such as user@example.com");
-    }
-    SmtpPath smtpPath = parsed.get();
-    String domain =
-        MailDomain.ofAddress(smtpPath.address())
+    MailAddress read =
+        MailAddress.of(address)
             .orElseThrow(() ->
                 InputException.field(
-                    path,
-                    InputException.quoted(address) + " has a domain that cannot receive mail"));
-    boolean utf8 = smtpPath.localPart().chars().anyMatch(c -> c > 0x7e);
-    return new Mailbox(
-        displayName, utf8 ? smtpPath.address() : smtpPath.localPart() + '@' + domain, domain);
+                    path, InputException.quoted(address) + " " + MailAddress.problem(address)));
+    return new Mailbox(displayName, read.text(), read.domain());
   }
 
   /** Returns whether the address requires SMTPUTF8 (RFC 6531). */

@@ -2,7 +2,6 @@ package io.mailraft.ingress.smtp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.node.ListenerAuth;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.value.Cidr;
@@ -66,7 +65,7 @@ public final class SmtpParsers {
         new ListenerContext(
             config,
             submission,
-            MailDomain::ofAddress,
+            RecipientDomains.ALL,
             new RecordedEvents(),
             settings.security,
             new RefusalLines("feeder"));

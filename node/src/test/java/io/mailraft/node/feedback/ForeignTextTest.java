@@ -16,6 +16,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -122,9 +123,16 @@ class ForeignTextTest {
 
   @Test
   void the_kelvin_sign_does_not_suppress_an_address_with_a_k() throws Exception {
+    List<String> refused = new CopyOnWriteArrayList<>();
     node.inbox()
-        .setScript(SinkScript.at(SessionStage.RCPT, SinkAction.reply("550 5.1.1 User unknown")));
-    // The HTTP API converts domains before it queues a message.
+        .setScript(point -> {
+          if (point.stage() != SessionStage.RCPT) {
+            return SinkAction.PROCEED;
+          }
+          refused.add(point.argument());
+          return SinkAction.reply("550 5.1.1 User unknown");
+        });
+
     try (SmtpClientSession session = node.smtp().connect()) {
       for (String line :
           List.of(
@@ -140,9 +148,9 @@ class ForeignTextTest {
       String queued = session.command("From: shop@example.com\r\n\r\nx\r\n.").text().strip();
       awaitEvents(queued.substring(queued.lastIndexOf(' ') + 1), "bounced", 2);
     }
-    assertThat(suppressed())
-        .contains("\u212Aate@example.net")
-        .doesNotContain("kate@example.net", "ada@kilo.example");
+    assertThat(suppressed()).contains("\u212Aate@example.net").doesNotContain("kate@example.net");
+    // A domain is sent in its normal form, so the host has refused this very address.
+    assertThat(refused).anyMatch(path -> path.contains("ada@kilo.example"));
   }
 
   @Test

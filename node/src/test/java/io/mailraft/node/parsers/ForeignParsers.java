@@ -17,6 +17,7 @@ import io.mailraft.api.Baseline;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.member.JoinRequest;
 import io.mailraft.api.suppression.InvalidCsvException;
+import io.mailraft.config.address.AddressFilter;
 import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.document.ClusterDocumentYaml;
@@ -247,6 +248,11 @@ final class ForeignParsers {
             .example("<a@example.com>")
             .special(ADDRESS, "<…@example.com>", "<\"…\"@example.com>", "<a@…>")
             .shapes("<«@a,»@a:a@example.com>", "<a@[IPv6:«1:»]>"),
+        ofText("address-filter", text -> AddressFilter.parse(text).spellings())
+            .covers("AddressFilter MailAddress")
+            .refusesWith(IllegalArgumentException.class)
+            .example("Ann <a@xn--bcher-kva.example>")
+            .special(ADDRESS, "…@example.com", "… <a@example.com>", "a@xn--…"),
         ofText("domain", MailDomain::of)
             .covers("MailDomain DomainName Idna")
             .upTo(2_000)
@@ -550,8 +556,7 @@ final class ForeignParsers {
                 "«domains a№.example\n»",
                 "older_than «1»d"),
         ofText("cluster-document", text -> ClusterDocumentYaml.read(text, "test"))
-            .covers(
-                "ClusterDocumentYaml DomainPattern HeaderTemplate Cidr Rate ByteSizes MailAddress")
+            .covers("ClusterDocumentYaml DomainPattern HeaderTemplate Cidr Rate ByteSizes")
             .refusesWith(ConfigException.class)
             .example("version: 1\nzones:\n  default: {}\n")
             .covers("CheckResult EnumNames EventTypes HttpUrls MilterAddress PublicAddress")

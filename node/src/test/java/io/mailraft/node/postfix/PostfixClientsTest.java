@@ -195,7 +195,7 @@ final class PostfixClientsTest {
             "ann@example.org",
             " <ann@example.org>",
             "< ann@example.org >",
-            "<Ann@Example.ORG>",
+            "<Ann@example.org>",
             "<Ann <ann@example.org>>",
             "<\"Lee, Ann\" <ann@example.org>>",
             "<<ann@example.org>>",
@@ -214,7 +214,7 @@ final class PostfixClientsTest {
             "<o'lee@example.org>",
             "<" + "a".repeat(100) + "@example.org>",
             "<ann@[192.0.2.1]>",
-            "<ann@[IPv6:2001:db8::1]>",
+            "<ann@[IPv6:2001:db8:0:0:0:0:0:1]>",
             "<ann@under_score.example>",
             "<ann@example..org>",
             "<ann@>",
@@ -239,6 +239,10 @@ final class PostfixClientsTest {
         "MAIL <ann@example.org>",
         "MAIL");
     rcpt("recipient", "RCPT TO:<>", "rcpt to:<bob@example.net>", "RCPT");
+    for (String path : List.of("<Ann@Example.ORG>", "<ann@[IPv6:2001:db8::1]>")) {
+      mail("domain-spelling", "MAIL FROM:" + path);
+      rcpt("domain-spelling", "RCPT TO:" + path);
+    }
     rcpt("postmaster", "RCPT TO:<postmaster>");
     mail(
         "broken-address",

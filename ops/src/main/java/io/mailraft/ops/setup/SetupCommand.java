@@ -218,7 +218,7 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
       throw invalid("--acme-directory: " + e.getMessage(), e);
     }
     try {
-      givenRecipient = givenRecipient.map(MailAddress::parse);
+      givenRecipient = givenRecipient.map(MailAddress::parseSetting);
     } catch (IllegalArgumentException e) {
       throw invalid("--to: " + e.getMessage(), e);
     }

@@ -2,7 +2,7 @@ package io.mailraft.policy.hook;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.log.DkimChoice;
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;
@@ -75,13 +75,9 @@ final class HookDecisionReader {
     return name.flatMap(Priority::find);
   }
 
-  /** Returns a valid address in the form of a reverse path, or the empty string. */
+  /** Returns a valid address in its normal form, or the empty string. */
   private static String sender(String text) {
-    String path = text.startsWith("<") ? text : "<" + text + ">";
-    return SmtpPath.parse(path, 0)
-        .filter(parsed -> parsed.hasDomain() && parsed.end() == path.length())
-        .map(SmtpPath::address)
-        .orElse("");
+    return MailAddress.of(text).map(MailAddress::text).orElse("");
   }
 
   private record Key(String domain, String selector, String pem) {}

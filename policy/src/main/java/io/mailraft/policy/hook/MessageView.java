@@ -2,15 +2,13 @@ package io.mailraft.policy.hook;
 
 import io.mailraft.api.log.DkimChoice;
 import io.mailraft.api.log.DkimKey;
-import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.plugin.Client;
 import io.mailraft.plugin.HeaderSection;
 import io.mailraft.plugin.Message;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -87,7 +85,7 @@ final class MessageView implements Message {
 
   @Override
   public void setSender(String address) {
-    sender = address.isEmpty() ? "" : parse(address).address();
+    sender = address.isEmpty() ? "" : MailAddress.parse(address).text();
   }
 
   @Override
@@ -140,21 +138,7 @@ final class MessageView implements Message {
 
   private static RecipientAddress recipient(
       String address, String conditions, String original, HookDecision decision) {
-    SmtpPath path = parse(address);
-    String domain =
-        MailDomain.ofAddress(path.address())
-            .orElseThrow(
-                () -> new IllegalArgumentException(address + ": the domain cannot receive mail"));
-    return new RecipientAddress(path.address(), domain, conditions, original, decision);
-  }
-
-  private static SmtpPath parse(String address) {
-    String text = "<" + address + ">";
-    Optional<SmtpPath> path =
-        SmtpPath.parse(text, 0)
-            .filter(parsed -> parsed.hasDomain() && parsed.end() == text.length());
-    return path.orElseThrow(() ->
-        new IllegalArgumentException(
-            "'" + address + "' is not an address such as ann@example.com"));
+    MailAddress read = MailAddress.parse(address);
+    return new RecipientAddress(read.text(), read.domain(), conditions, original, decision);
   }
 }

@@ -1,5 +1,6 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.config.address.MailAddress;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -36,6 +37,16 @@ public record RecipientAddress(
   /** Creates a recipient without options. */
   public RecipientAddress(String address, String domain) {
     this(address, domain, "", "");
+  }
+
+  /**
+   * Reads a recipient without options.
+   *
+   * @throws IllegalArgumentException if the text is no address
+   */
+  public static RecipientAddress of(String text) {
+    MailAddress address = MailAddress.parse(text);
+    return new RecipientAddress(address.text(), address.domain());
   }
 
   /** Returns this recipient with another decision. */

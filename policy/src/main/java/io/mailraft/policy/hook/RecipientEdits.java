@@ -1,5 +1,6 @@
 package io.mailraft.policy.hook;
 
+import io.mailraft.config.address.MailAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,6 @@ import java.util.TreeMap;
  */
 final class RecipientEdits {
   private final SortedMap<Integer, RecipientAddress> byPosition = new TreeMap<>();
-  private final Map<String, Integer> byAddress = new HashMap<>();
 
   /** Positions by mailbox, which is the same for two spellings of a domain. */
   private final Map<String, Integer> byMailbox = new HashMap<>();
@@ -91,7 +91,8 @@ final class RecipientEdits {
   }
 
   private int position(String address) {
-    Integer position = byAddress.get(address);
+    Integer position =
+        byMailbox.get(MailAddress.of(address).map(MailAddress::mailbox).orElse(address));
     if (position == null) {
       throw new IllegalArgumentException(address + " is not a recipient of the message");
     }
@@ -100,21 +101,19 @@ final class RecipientEdits {
 
   private void put(int position, RecipientAddress recipient) {
     byPosition.put(position, recipient);
-    byAddress.put(recipient.address(), position);
+
     byMailbox.put(mailbox(recipient), position);
     list = Optional.empty();
   }
 
   private void remove(int position) {
     RecipientAddress removed = Objects.requireNonNull(byPosition.remove(position));
-    byAddress.remove(removed.address());
+
     byMailbox.remove(mailbox(removed));
     list = Optional.empty();
   }
 
   private static String mailbox(RecipientAddress recipient) {
-    String address = recipient.address();
-    int at = address.lastIndexOf('@');
-    return at < 0 ? address : address.substring(0, at + 1) + recipient.domain();
+    return MailAddress.mailbox(recipient.address(), recipient.domain());
   }
 }

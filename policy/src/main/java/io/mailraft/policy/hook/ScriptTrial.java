@@ -1,6 +1,6 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.plugin.Client;
@@ -15,7 +15,6 @@ import io.mailraft.policy.script.ScriptException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -109,19 +108,12 @@ public record ScriptTrial(
     // The wall clock is right here: a Date field is added if the sample has none.
     var _ = filter.seal("example.com", Instant.now());
     EditableHeaders headers = filter.fields();
-    List<RecipientAddress> recipients = new ArrayList<>();
-    for (String address : sample.recipients()) {
-      recipients.add(
-          new RecipientAddress(
-              address,
-              MailDomain.ofAddress(address)
-                  .orElseThrow(
-                      () -> new IllegalArgumentException(address + " is not an email address"))));
-    }
+    List<RecipientAddress> recipients =
+        sample.recipients().stream().map(RecipientAddress::of).toList();
     return new HookMessage(
         "",
         client,
-        sample.sender(),
+        MailAddress.normalized(sample.sender()),
         recipients,
         Integer.MAX_VALUE,
         headers,

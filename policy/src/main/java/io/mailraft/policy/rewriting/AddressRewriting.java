@@ -1,5 +1,6 @@
 package io.mailraft.policy.rewriting;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.rewriting.AddressRule;
 import io.mailraft.config.rewriting.AddressRule.Place;
 import io.mailraft.config.rewriting.RuleCondition;
@@ -90,7 +91,7 @@ public final class AddressRewriting implements HeaderHook {
     Map<String, String> changes = new LinkedHashMap<>();
     for (String recipient : message.recipients()) {
       replace(recipient, Place.ENVELOPE_RECIPIENT, fulfilled)
-          .ifPresent(changed -> changes.put(recipient, changed));
+          .ifPresent(changed -> changes.put(recipient, MailAddress.normalized(changed)));
     }
     // With rules from a to b and from b to c, b must be replaced first. If they form a circle, the
     // recipients are the same afterwards.

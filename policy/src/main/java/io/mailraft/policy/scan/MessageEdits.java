@@ -1,6 +1,6 @@
 package io.mailraft.policy.scan;
 
-import io.mailraft.config.address.SmtpPath;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.HeaderSection.Field;
@@ -181,11 +181,12 @@ final class MessageEdits {
   }
 
   private static String address(String path) throws IOException {
-    String bracketed = path.startsWith("<") ? path : "<" + path + ">";
-    return SmtpPath.parse(bracketed, 0)
-        .filter(parsed -> parsed.hasDomain() && parsed.end() == bracketed.length())
+    if (path.isEmpty() || path.equals("<>")) {
+      return "";
+    }
+    return MailAddress.of(path)
         .orElseThrow(() -> new IOException("the scanner returned an invalid address: " + path))
-        .address();
+        .text();
   }
 
   /** Adds the next part of a new body. */

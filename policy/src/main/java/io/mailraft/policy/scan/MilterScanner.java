@@ -167,7 +167,9 @@ final class MilterScanner implements Scanner {
 
     /** Returns the address in a path, which can have a display name or lack a domain. */
     private String address(String path) {
-      return SmtpPath.parseOfClient("<" + path + ">", 0)
+      String bracketed = "<" + path + ">";
+      return SmtpPath.parseOfClient(bracketed, 0)
+          .filter(parsed -> parsed.end() == bracketed.length())
           .map(parsed -> parsed.hasDomain() ? parsed.address() : parsed.address() + '@' + hostname)
           .orElse(path);
     }

@@ -261,6 +261,7 @@ public final class AutomaticSuppression implements OutcomeSink {
 
   /**
    * A host can refuse an unusual spelling of a domain. An entry would stop mail to the usual one.
+   * Only mail that release 0.1 has queued can have such a spelling.
    */
   private static boolean isVariant(String recipient) {
     return DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1));

@@ -1,51 +1,69 @@
 package io.mailraft.policy.suppression;
 
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.value.AsciiCase;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Address of an entry in canonical form: an address such as {@code ada@example.com}, or a domain
+ * Address of an entry as it is stored: the {@link MailAddress#key()} of an address, or a domain
  * that stands for all of its addresses, but not for those of its subdomains.
  *
- * <p>Local parts are compared without the case of ASCII letters. RFC 5321 2.4 permits hosts to
- * distinguish the case, but none of the large receivers does.
+ * <p>Release 0.1 stored local parts as they were typed. Such entries can be removed, and stop the
+ * mail to an address like {@code a..b@example.com}, whose normal form has quotes.
  */
 final class SuppressedAddress {
-  private static final int OCTETS_MAX = 320;
+  private static final String WILDCARD = "*@";
 
   private SuppressedAddress() {}
 
-  /** Returns the canonical form; empty if the text is neither an address nor a domain. */
+  /** Returns the stored form; empty if the text is neither an address nor a domain. */
   static Optional<String> of(String text) {
-    int at = text.lastIndexOf('@');
-    String local = text.substring(0, Math.max(0, at));
-    boolean quoted = local.length() > 1 && local.startsWith("\"") && local.endsWith("\"");
-    boolean valid =
-        at != 0
-            && text.length() <= OCTETS_MAX
-            && local
-                .chars()
-                .noneMatch(
-                    c -> c < ' ' || c == 0x7f || (!quoted && (c == ' ' || c == '<' || c == '>')));
-    return valid
-        ? MailDomain.of(text.substring(at + 1))
-            .filter(domain -> at > 0 || domain.indexOf('.') > 0)
-            .map(domain -> at < 0 ? domain : of(text, domain))
-        : Optional.empty();
+    return text.indexOf('@') < 0
+        ? MailDomain.ofInput(text).filter(domain -> domain.indexOf('.') > 0)
+        : MailAddress.of(text).map(MailAddress::key);
+  }
+
+  /** Returns the problem of a text that is valid, but is meant as a pattern. */
+  static Optional<String> wildcardProblem(String text) {
+    return of(text)
+        .filter(address -> address.startsWith(WILDCARD) && !text.contains("\"*\""))
+        .map(address ->
+            "has a wildcard; for all addresses of the domain, write only " + domainOf(address));
   }
 
   /**
-   * Returns the canonical form of a valid address.
+   * Returns the addresses of the entries that apply to a recipient, the domain last.
    *
-   * @param domain canonical domain of the address
+   * @param stored result of {@link #of}
    */
-  static String of(String address, String domain) {
-    return AsciiCase.lower(address.substring(0, address.lastIndexOf('@'))) + '@' + domain;
+  static List<String> covering(String stored) {
+    String domain = domainOf(stored);
+    if (domain.equals(stored)) {
+      return List.of(domain);
+    }
+    return withoutQuotes(stored)
+        .map(typed -> List.of(stored, typed, domain))
+        .orElseGet(() -> List.of(stored, domain));
   }
 
-  /** Returns the domain of a canonical address, or the domain itself. */
-  static String domainOf(String canonical) {
-    return canonical.substring(canonical.lastIndexOf('@') + 1);
+  /** Returns the forms besides {@link #of} in which release 0.1 can have stored a text. */
+  static Stream<String> typedForms(String text) {
+    return Stream.concat(
+        MailDomain.ofAddress(text).map(domain -> MailAddress.key(text, domain)).stream(),
+        of(text).flatMap(SuppressedAddress::withoutQuotes).stream());
+  }
+
+  /** Returns an address without its quotes, if that is a spelling of the same address. */
+  private static Optional<String> withoutQuotes(String stored) {
+    return stored.startsWith("\"")
+        ? Optional.of(stored.replace("\"", ""))
+            .filter(typed -> of(typed).equals(Optional.of(stored)))
+        : Optional.empty();
+  }
+
+  private static String domainOf(String stored) {
+    return stored.substring(stored.lastIndexOf('@') + 1);
   }
 }

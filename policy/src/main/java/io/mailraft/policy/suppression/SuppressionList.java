@@ -5,6 +5,7 @@ import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.feedback.SuppressionSettings;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.ListNames;
@@ -194,20 +195,17 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Returns the keys of the entries that would forbid a delivery, those for all mail first. */
   private static List<String> keysFor(
       String account, String list, String recipient, String domain) {
-    String address = SuppressedAddress.of(recipient, domain);
-    List<String> keys =
-        new ArrayList<>(List.of(key(ALL_ACCOUNTS, address), key(ALL_ACCOUNTS, domain)));
+    List<String> addresses = SuppressedAddress.covering(MailAddress.key(recipient, domain));
+    List<String> keys = new ArrayList<>();
+    addresses.forEach(address -> keys.add(key(ALL_ACCOUNTS, address)));
     if (!account.isEmpty()) {
-      keys.add(key(account, address));
-      keys.add(key(account, domain));
+      addresses.forEach(address -> keys.add(key(account, address)));
     }
     if (!list.isEmpty()) {
-      keys.add(key(account, address, list));
-      keys.add(key(account, domain, list));
+      addresses.forEach(address -> keys.add(key(account, address, list)));
     }
     if (!list.isEmpty() && !list.equals(ListNames.ANY)) {
-      keys.add(key(account, address, ListNames.ANY));
-      keys.add(key(account, domain, ListNames.ANY));
+      addresses.forEach(address -> keys.add(key(account, address, ListNames.ANY)));
     }
     return keys;
   }
@@ -262,8 +260,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   private List<SuppressionEntry> ofAccount(String address, String account) {
-    return Stream.of(address, SuppressedAddress.domainOf(address))
-        .distinct()
+    return SuppressedAddress.covering(address).stream()
         .flatMap(each -> Stream.concat(get(key(account, each)).stream(), ofLists(account, each)))
         .toList();
   }
@@ -390,22 +387,25 @@ public final class SuppressionList implements KeyValueTable.Listener {
     int bytes = 0;
     for (int i = 0; i < requested.size(); i++) {
       Suppression entry = requested.get(i);
-      Optional<String> address = SuppressedAddress.of(entry.getAddress());
+      Optional<StoredSuppression> next = value.apply(entry);
+      List<String> addresses = addresses(entry, next.isEmpty());
       Optional<String> problem =
-          address.isEmpty()
+          addresses.isEmpty()
               ? Optional.of("is neither an address nor a domain")
-              : problem(entry, address.get());
+              : problem(entry, addresses.getFirst());
+      if (problem.isEmpty() && next.isPresent() && author != Author.RECIPIENT) {
+        problem = SuppressedAddress.wildcardProblem(entry.getAddress());
+      }
       if (problem.isPresent()) {
         problems.put(i, problem.get());
         continue;
       }
-      Optional<StoredSuppression> next = value.apply(entry);
-      batch.put(
-          key(entry, address.orElseThrow()),
+      Edit edit =
           new Edit(
-              i, entry.getAccount(), next, Optional.of(entry.getReason()).filter(_ -> sameReason)));
+              i, entry.getAccount(), next, Optional.of(entry.getReason()).filter(_ -> sameReason));
+      addresses.forEach(address -> batch.put(key(entry, address), edit));
       bytes += next.map(StoredSuppression::getSerializedSize).orElse(0);
-      if (batch.size() == WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
+      if (batch.size() >= WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
         changed += write(batch, author, problems);
         batch.clear();
         bytes = 0;
@@ -423,6 +423,16 @@ public final class SuppressionList implements KeyValueTable.Listener {
           first.getSource());
     }
     return new Changed(changed, problems);
+  }
+
+  /** Returns the stored addresses that a change concerns; none if the entry is invalid. */
+  private List<String> addresses(Suppression entry, boolean removes) {
+    Stream<String> typed =
+        removes ? SuppressedAddress.typedForms(entry.getAddress()) : Stream.empty();
+    return Stream.concat(
+            SuppressedAddress.of(entry.getAddress()).stream(),
+            typed.filter(address -> get(key(entry, address)).isPresent()))
+        .toList();
   }
 
   /**

@@ -3,6 +3,7 @@ package io.mailraft.policy.suppression;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.feedback.SuppressionSettings;
@@ -25,6 +26,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
@@ -89,6 +91,27 @@ class SuppressionListTest {
     assertThat(find("", "anybody@whole.example")).contains("whole.example");
     assertThat(find("", "anybody@sub.whole.example")).isEmpty();
     assertThat(find("", "ü@xn--bcher-kva.example")).contains("ü@xn--bcher-kva.example");
+  }
+
+  @Test
+  void entries_that_were_stored_as_typed_stay_effective_and_can_be_removed() throws Exception {
+    List<String> typed =
+        List.of("a..b@old.example", "ada;ada@old.example", "*@old.example", "\"c\"@old.example");
+    for (String address : typed) {
+      var _ =
+          queue
+              .entries()
+              .update(
+                  SuppressionList.NAMESPACE,
+                  "\t" + address,
+                  _ -> Optional.of(StoredSuppression.newBuilder().setReason("old").build()));
+    }
+    assertThat(find("", "\"a..b\"@old.example")).contains("a..b@old.example");
+    assertThat(list.covering("a..b@old.example").orElseThrow()).hasSize(1);
+
+    assertThat(list.remove(typed.stream().map(text -> entry(text)).toList(), Author.CLIENT))
+        .isEqualTo(new SuppressionList.Changed(typed.size(), Map.of()));
+    assertThat(find("", "\"a..b\"@old.example")).isEmpty();
   }
 
   @Test

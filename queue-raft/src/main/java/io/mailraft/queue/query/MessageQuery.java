@@ -2,6 +2,8 @@ package io.mailraft.queue.query;
 
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.config.address.AddressFilter;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageOwner;
@@ -133,7 +135,9 @@ public record MessageQuery(
       return List.of(new Source.WithMessageId(messageId.get()));
     }
     if (recipient.isPresent() && !recipient.get().startsWith("@")) {
-      return List.of(new Source.Recipient(recipient.get()));
+      return MailAddress.spellings(recipient.get()).stream()
+          .<Source>map(Source.Recipient::new)
+          .toList();
     }
     if (tag.isPresent()) {
       return List.of(new Source.Tag(tag.get()));
@@ -145,7 +149,7 @@ public record MessageQuery(
               Collections.max(subjectWords, Comparator.comparingInt(String::length))));
     }
     if (sender.isPresent()) {
-      return List.of(new Source.Sender(sender.get()));
+      return MailAddress.spellings(sender.get()).stream().<Source>map(Source.Sender::new).toList();
     }
     return state.filter(State::open).isPresent()
         ? List.of(new Source.Open())
@@ -158,7 +162,7 @@ public record MessageQuery(
 
   boolean matches(MessageSummary message) {
     return sender
-            .filter(wanted -> !TimelineReader.same(wanted, message.envelope().getSender()))
+            .filter(wanted -> !AddressFilter.of(wanted).matches(message.envelope().getSender()))
             .isEmpty()
         && tag.filter(wanted ->
                 message.envelope().getTagsList().stream()
@@ -184,8 +188,6 @@ public record MessageQuery(
   }
 
   private static boolean isTo(StoredDelivery row, String wanted) {
-    return wanted.startsWith("@")
-        ? TimelineReader.same(row.getDomain(), wanted.substring(1))
-        : TimelineReader.same(row.getAddress(), wanted);
+    return AddressFilter.of(wanted).matches(row.getAddress(), row.getDomain());
   }
 }

@@ -5,8 +5,9 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
+import io.mailraft.config.address.AddressFilter;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.Dates;
-import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.MessageIdField;
 import io.mailraft.config.value.SitePattern;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checked form of a {@link Selection}. A delivery must match every condition; if a condition has
@@ -56,10 +58,10 @@ public final class DeliverySelection {
   private final Set<String> sources;
   private final Set<String> accounts;
   private final Set<String> apiKeys;
-  private final Set<String> senders;
+  private final Set<AddressFilter> senders;
   private final Set<String> senderDomains;
   private final Optional<String> messageId;
-  private final Set<String> recipients;
+  private final Set<AddressFilter> recipients;
   private final Set<String> tags;
   private final Set<State> states;
   private final Set<ReplyCategory> categories;
@@ -84,14 +86,15 @@ public final class DeliverySelection {
         checked(
             "senders",
             selection.getSendersList(),
-            sender -> sender.equals(NULL_SENDER) ? "" : mailbox(sender));
+            sender ->
+                sender.equals(NULL_SENDER) ? AddressFilter.of("") : AddressFilter.parse(sender));
     senderDomains =
         checked("senderDomains", selection.getSenderDomainsList(), DeliverySelection::domain);
     messageId =
         Optional.of(selection.getMessageId())
             .filter(value -> !value.isEmpty())
             .map(value -> MessageIdField.bare(values("messageId", List.of(value)).getFirst()));
-    recipients = checked("recipients", selection.getRecipientsList(), DeliverySelection::mailbox);
+    recipients = checked("recipients", selection.getRecipientsList(), AddressFilter::parse);
     tags = Set.copyOf(values("tags", selection.getTagsList()));
     states =
         selection.getStatesList().equals(List.of(ALL_STATES))
@@ -183,11 +186,7 @@ public final class DeliverySelection {
   }
 
   private static String domain(String name) {
-    String text = name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
-    if (text.startsWith("[")) {
-      return text; // An address literal.
-    }
-    return DomainName.of(text)
+    return MailDomain.ofInput(name)
         .orElseThrow(
             () -> new IllegalArgumentException("'" + name + "' is not a domain, like example.com"));
   }
@@ -196,7 +195,7 @@ public final class DeliverySelection {
     String host = SitePattern.withoutPort(name);
     return host.startsWith("*.")
         ? "*." + domain(host.substring(2))
-        : isAddress(host) ? host : domain(host);
+        : isAddress(host) || host.startsWith("[") ? host : domain(host);
   }
 
   private static boolean isAddress(String text) {
@@ -206,14 +205,6 @@ public final class DeliverySelection {
     } catch (IllegalArgumentException e) {
       return false;
     }
-  }
-
-  private static String mailbox(String text) {
-    if (text.indexOf('@') < 0) {
-      throw new IllegalArgumentException(
-          "'" + text + "' is neither an address nor @ and a domain, like @example.com");
-    }
-    return text.startsWith("@") ? "@" + domain(text.substring(1)) : text;
   }
 
   private static ReplyCategory category(String name) {
@@ -260,7 +251,7 @@ public final class DeliverySelection {
       return List.of(new Source.WithMessageId(messageId.get()));
     }
     if (isIndexed(recipients)) {
-      return recipients.stream().<Source>map(Source.Recipient::new).toList();
+      return spellings(recipients).<Source>map(Source.Recipient::new).toList();
     }
     if (!tags.isEmpty()) {
       return tags.stream().<Source>map(Source.Tag::new).toList();
@@ -272,13 +263,17 @@ public final class DeliverySelection {
               Collections.max(subjectWords, Comparator.comparingInt(String::length))));
     }
     if (isIndexed(senders)) {
-      return senders.stream().<Source>map(Source.Sender::new).toList();
+      return spellings(senders).<Source>map(Source.Sender::new).toList();
     }
     return includesEnded() ? List.of(new Source.Open(), new Source.Ended()) : List.of();
   }
 
-  private static boolean isIndexed(Collection<String> addresses) {
-    return !addresses.isEmpty() && addresses.stream().noneMatch(one -> one.startsWith("@"));
+  private static boolean isIndexed(Collection<AddressFilter> addresses) {
+    return !addresses.isEmpty() && addresses.stream().noneMatch(AddressFilter::isDomain);
+  }
+
+  private static Stream<String> spellings(Collection<AddressFilter> addresses) {
+    return addresses.stream().flatMap(address -> address.spellings().stream()).distinct();
   }
 
   /** Returns whether a delivery matches. */
@@ -300,7 +295,8 @@ public final class DeliverySelection {
         && (sites.isEmpty() || matchesSite(delivery))
         && (categories.isEmpty() || categories.contains(DeliveryStatus.lastRefusal(delivery)))
         && (recipients.isEmpty()
-            || matchesMailbox(recipients, delivery.getAddress(), delivery.getDomain()))
+            || recipients.stream()
+                .anyMatch(one -> one.matches(delivery.getAddress(), delivery.getDomain())))
         && matches(row.id().message(), row.message());
   }
 
@@ -322,10 +318,7 @@ public final class DeliverySelection {
             .orElse(true)
         && includes(apiKeys, message.getEnvelope().getApiKey())
         && (senders.isEmpty()
-            || matchesMailbox(
-                senders,
-                message.getEnvelope().getSender(),
-                domainOf(message.getEnvelope().getSender())))
+            || senders.stream().anyMatch(one -> one.matches(message.getEnvelope().getSender())))
         && (tags.isEmpty()
             || message.getEnvelope().getTagsList().stream()
                 .anyMatch(tag -> tags.stream().anyMatch(one -> TimelineReader.same(one, tag))))
@@ -340,19 +333,6 @@ public final class DeliverySelection {
     String host = host(delivery);
     return sites.contains(SitePattern.withoutPort(delivery.getReceiver()))
         || (!host.isEmpty() && sites.stream().anyMatch(site -> SitePattern.matches(site, host)));
-  }
-
-  private static boolean matchesMailbox(Set<String> wanted, String address, String domain) {
-    return wanted.stream()
-        .anyMatch(one ->
-            one.startsWith("@")
-                ? one.substring(1).equals(domain)
-                : TimelineReader.same(one, address));
-  }
-
-  private static String domainOf(String address) {
-    String domain = address.substring(address.lastIndexOf('@') + 1);
-    return DomainName.of(domain).orElse(domain);
   }
 
   /** Returns the name of the host that answered last; empty if none did. */

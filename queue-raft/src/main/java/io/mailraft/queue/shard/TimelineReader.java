@@ -472,7 +472,7 @@ public final class TimelineReader {
     return found;
   }
 
-  /** Returns whether two addresses or tags are equal for a search. */
+  /** Returns whether two tags, domains or ids are equal for a search. */
   public static boolean same(String one, String other) {
     return AsciiCase.equal(one, other);
   }

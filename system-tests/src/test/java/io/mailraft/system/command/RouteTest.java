@@ -118,7 +118,7 @@ class RouteTest {
       assertThat(route(node, "--to", "a@gmail.example", "-o", "json"))
           .contains("    \"zone\": \"gmail\",");
       assertThat(route(node, "--to", "nobody"))
-          .contains("'nobody' is not a recipient address such as user@example.com");
+          .contains("'nobody' is not an address such as user@example.com");
     }
   }
 

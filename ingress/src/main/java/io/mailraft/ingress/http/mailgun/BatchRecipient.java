@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.mailgun;
 
 import com.google.common.base.CharMatcher;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
@@ -85,7 +86,7 @@ record BatchRecipient(Mailbox mailbox, String written, String key, Optional<IOEx
     }
     String written = written(item);
     try {
-      return AddressList.parseStrict(MessageForm.TO, item, AddressLimit.unreserved()).stream()
+      return AddressList.parse(MessageForm.TO, item, AddressLimit.unreserved()).stream()
           .flatMap(named -> named.mailboxes().stream())
           .map(mailbox -> new BatchRecipient(mailbox, written, mailbox.address(), Optional.empty()))
           .toList();
@@ -114,10 +115,6 @@ record BatchRecipient(Mailbox mailbox, String written, String key, Optional<IOEx
 
   /** Returns the {@link #key} of an address without a name. */
   static String key(String address) {
-    try {
-      return Mailbox.of(MessageForm.TO, "", address.strip()).address();
-    } catch (InputException e) {
-      return address; // Its recipient, if there is one, has this fault, too.
-    }
+    return MailAddress.normalized(address);
   }
 }

@@ -4,6 +4,7 @@ import static io.mailraft.ingress.http.v1.QueryParameters.invalid;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.TextForm;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Parameters of a list of events.
@@ -58,8 +60,10 @@ record EventQuery(long firstSecond, long lastSecond, boolean ascending, int limi
       boolean all = list.contains(" AND ");
       List<String> values =
           Splitter.on(all ? " AND " : " OR ")
-              .trimResults(CharMatcher.anyOf(" \""))
-              .splitToList(list);
+              .trimResults()
+              .splitToStream(list)
+              .map(Terms::unquoted)
+              .toList();
       for (String value : values) {
         if (value.isEmpty()
             || value.contains(" OR ")
@@ -70,6 +74,17 @@ record EventQuery(long firstSecond, long lastSecond, boolean ascending, int limi
         }
       }
       return new Terms(values, all);
+    }
+
+    /** Removes quotes around a whole value. Those of a local part stay. */
+    private static String unquoted(String value) {
+      return value.startsWith("\"") && value.endsWith("\"")
+          ? CharMatcher.anyOf(" \"").trimFrom(value)
+          : value;
+    }
+
+    Terms map(UnaryOperator<String> change) {
+      return new Terms(values.stream().map(change).toList(), all);
     }
 
     boolean matches(Predicate<String> has) {
@@ -88,7 +103,7 @@ record EventQuery(long firstSecond, long lastSecond, boolean ascending, int limi
           && event.matches(MailgunEvents.name(found)::equals)
           && severity.matches(MailgunEvents.severity(found).orElse("")::equals)
           && tags.matches(tag -> own.stream().anyMatch(each -> AsciiCase.equal(each, tag)))
-          && recipient.matches(address -> AsciiCase.equal(address, found.recipient()))
+          && recipient.matches(key -> key.equals(MailAddress.key(found.recipient())))
           && messageId.matches(
               id -> MailgunEvents.withoutBrackets(id).equals(MailgunEvents.messageId(found)));
     }
@@ -139,7 +154,7 @@ record EventQuery(long firstSecond, long lastSecond, boolean ascending, int limi
             events,
             severities,
             terms(parameters, "tags"),
-            terms(parameters, "recipient"),
+            terms(parameters, "recipient").map(MailAddress::key),
             terms(parameters, "message-id")));
   }
 

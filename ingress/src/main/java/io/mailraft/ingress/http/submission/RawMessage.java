@@ -5,7 +5,7 @@ import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
-import io.mailraft.mail.address.AddressList;
+
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
@@ -107,10 +107,7 @@ public final class RawMessage {
       Optional<String> sender, List<String> recipients, HeaderEnvelope.Names names)
       throws InputException {
     AddressLimit limit = AddressLimit.of(context.maxRecipients(), heap);
-    for (String list : recipients) {
-      // The envelope would also accept a name without brackets.
-      var _ = AddressList.parseStrict(names.to(), list, limit);
-    }
+    
     return new HeaderEnvelope(sender, recipients, limit, names).with(headers);
   }
 

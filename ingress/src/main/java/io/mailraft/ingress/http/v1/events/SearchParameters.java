@@ -1,5 +1,7 @@
 package io.mailraft.ingress.http.v1.events;
 
+import io.mailraft.config.address.AddressFilter;
+import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.MessageIdField;
 import io.mailraft.ingress.http.server.HttpCall;
@@ -78,7 +80,7 @@ final class SearchParameters {
 
   private Optional<String> senderDomain() throws InputException {
     Optional<String> text = parameters.filter("senderDomain");
-    Optional<String> domain = text.flatMap(DomainName::of);
+    Optional<String> domain = text.flatMap(MailDomain::ofInput);
     if (text.isPresent() && domain.isEmpty()) {
       throw QueryParameters.invalid("senderDomain", "must be a domain such as example.com");
     }
@@ -87,8 +89,11 @@ final class SearchParameters {
 
   private Optional<String> recipient() throws InputException {
     Optional<String> recipient = parameters.filter("recipient");
-    if (recipient.isPresent() && recipient.get().indexOf('@') < 0) {
-      String domain = recipient.get().indexOf('.') > 0 ? recipient.get() : "example.net";
+    if (recipient.isPresent() && !AddressFilter.isValid(recipient.get())) {
+      String domain =
+          DomainName.of(recipient.get())
+              .filter(name -> name.indexOf('.') > 0)
+              .orElse("example.net");
       throw QueryParameters.invalid(
           "recipient",
           "must be an address such as ada@example.net, or @ and a domain: recipient=@" + domain);
