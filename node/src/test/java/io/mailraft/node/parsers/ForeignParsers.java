@@ -290,6 +290,7 @@ final class ForeignParsers {
             .example("From: a@example.com\r\nSubject: =?utf-8?q?a?=\r\n\r\n")
             .special(ADDRESS, "From: …\r\n")
             .special(" (:\r\n", "…", "From …\r\n", "Date: …\r\n", "Subject: …\r\n")
+            .special(" :\r\n", "a\r\n…", "A: b\r\n  Bcc:…", "X-SES-…")
             .within("From: …\r\n", ADDRESS_LISTS)
             .within("Subject: …\r\n", ENCODED_WORDS)
             .shapes(FIELDS),
@@ -377,7 +378,7 @@ final class ForeignParsers {
             .example("a\n")
             .special("\r\n", "…"),
         ofBytes("json-message", MimeParsers::draft)
-            .covers("JsonReader MessageDraftReader HeaderEncoder MessageIds DataUrl")
+            .covers("JsonReader MessageDraftReader HeaderEncoder MessageIds DataUrl CalendarMethod")
             .refusesWith(InputException.class)
             .upTo(15_000)
             .example(
@@ -412,6 +413,7 @@ final class ForeignParsers {
                 draft("'alternatives':[«{'content':'a'},»{'content':'a'}]"),
                 draft("'html':'«<img src=\\'data:image/png;base64,YQ==\\'>»'"),
                 draft("'text':'«\\n»'"),
+                draft("'icalEvent':'«METHOD:\\n »'"),
                 draft("'raw':'«a:\\n»'"),
                 draft(
                     "'dsn':{'id':'a','notify':[«'delay',»'delay']},'date':'2026-01-31','icalEvent':{'method':'request','content':'a'}")),
