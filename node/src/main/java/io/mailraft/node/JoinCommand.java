@@ -13,6 +13,7 @@ import io.mailraft.node.log.LoggingSetup;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.recovery.StoppedQueue;
+import io.mailraft.runtime.file.TextFiles;
 import io.mailraft.security.join.ClusterJoin;
 import java.io.Console;
 import java.io.IOException;
@@ -239,13 +240,13 @@ final class JoinCommand extends LocalCommand {
     Console console = System.console();
     if (tokenFile.isPresent() && !tokenFile.get().toString().equals("-")) {
       try (InputStream in = Files.newInputStream(tokenFile.get())) {
-        token = firstLine(in);
+        token = TextFiles.firstLine(in, TOKEN_CHARS_MAX);
       }
     } else if (console != null && console.isTerminal()) {
       char[] typed = console.readPassword("Join token: ");
       token = typed == null ? "" : new String(typed);
     } else {
-      token = firstLine(System.in);
+      token = TextFiles.firstLine(System.in, TOKEN_CHARS_MAX);
     }
     if (token.isBlank()) {
       throw new IllegalArgumentException(
@@ -253,13 +254,5 @@ final class JoinCommand extends LocalCommand {
               + " on standard input, or with --token-file FILE");
     }
     return token.strip();
-  }
-
-  private static String firstLine(InputStream in) throws IOException {
-    StringBuilder line = new StringBuilder();
-    for (int c = in.read(); c >= 0 && c != '\n' && line.length() < TOKEN_CHARS_MAX; c = in.read()) {
-      line.append((char) c);
-    }
-    return line.toString();
   }
 }

@@ -4,6 +4,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.queue.recovery.StoppedQueue;
+import io.mailraft.runtime.file.TextFiles;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,7 +90,7 @@ final class JoinedFile {
   }
 
   private static String node(Path file) throws IOException {
-    return Files.readString(file).strip();
+    return TextFiles.read(file).strip();
   }
 
   /**

@@ -75,6 +75,9 @@ class CommandNamesTest {
 
   private static final Set<String> TEST_MODULES = Set.of("harness", "testkit", "torture");
 
+  /** Other programs that pages quote with a long option. */
+  private static final String OTHER_PROGRAMS = "curl|docker|git|helm|kubectl|swaks|systemctl";
+
   private static CommandLine commands;
 
   @BeforeAll
@@ -185,13 +188,34 @@ class CommandNamesTest {
     assertThat(problem(line)).isPresent();
   }
 
+  /**
+   * Returns the pattern of commands without the name of the program. A command that does not exist
+   * is recognized by its long option.
+   */
+  private static Pattern shortened() {
+    String subcommands =
+        commands.getSubcommands().values().stream()
+            .flatMap(group -> group.getSubcommands().keySet().stream())
+            .collect(Collectors.joining("|"));
+    return Pattern.compile(
+        "`(?=(?:%s) [-a-z][^`\n]*`|(?!(?:mailraft|%s|%s) )[a-z][-a-z]*(?: [-a-zA-Z]+)* --[a-z][^`\n]*`)%s"
+            .formatted(
+                String.join("|", commands.getSubcommands().keySet()),
+                OTHER_PROGRAMS,
+                subcommands,
+                WORDS));
+  }
+
+  @Test
+  void an_unknown_command_without_the_name_of_the_program_is_noticed() {
+    assertThat(shortened().matcher("with `export --shard`, or `curl --fail`").results())
+        .singleElement()
+        .satisfies(found -> assertThat(problem(found.group(1))).isPresent());
+  }
+
   @Test
   void all_quoted_command_lines_parse() throws IOException {
-    // Pages often omit the name of the program.
-    Pattern shortened =
-        Pattern.compile(
-            "`(?=(?:%s) [-a-z][^`\n]*`)%s"
-                .formatted(String.join("|", commands.getSubcommands().keySet()), WORDS));
+    Pattern shortened = shortened();
     List<String> problems = new ArrayList<>();
     int checked = 0;
     for (Path file : textFiles()) {

@@ -72,4 +72,14 @@ final class ConfigImportCommandTest {
     assertThat(run("", "--output-dir", directory.toString())).isEqualTo(1);
     assertThat(directory.resolve("mailraft.yaml")).doesNotExist();
   }
+
+  @Test
+  void a_byte_order_mark_does_not_change_the_result() throws IOException {
+    String main = "relayhost = [smarthost.example.com]:587\n";
+    assertThat(run(main)).isZero();
+    String clean = out.toString();
+    out.getBuffer().setLength(0);
+    assertThat(run("\uFEFF" + main)).isZero();
+    assertThat(out.toString()).isEqualTo(clean).contains("smarthost.example.com");
+  }
 }

@@ -77,7 +77,9 @@ final class TokenCredentials extends CallCredentials {
       if (file.isPresent()) {
         try {
           fault = checksOwner ? fault(file.get(), request.getTransportAttrs()) : Optional.empty();
-          headers.put(AUTHORIZATION, "Bearer " + Files.readString(file.get()).strip());
+          // An editor can add a byte order mark to a copy of the token.
+          String token = Files.readString(file.get()).replace("\uFEFF", "").strip();
+          headers.put(AUTHORIZATION, "Bearer " + token);
         } catch (IOException e) {
           fault = Optional.of("cannot be verified: " + e);
         }

@@ -3,6 +3,7 @@ package io.mailraft.config.document;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.config.yaml.YamlText;
+import io.mailraft.runtime.file.TextFiles;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class HiddenCredentials {
 
   private static HiddenCredentials of(String yaml) {
     HiddenCredentials copy = new HiddenCredentials();
-    YamlText.events(YamlText.withoutMark(yaml)).forEach(copy::add);
+    YamlText.events(TextFiles.withoutMark(yaml)).forEach(copy::add);
     return copy;
   }
 

@@ -1,6 +1,7 @@
 package io.mailraft.config.yaml;
 
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.runtime.file.TextFiles;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -24,7 +25,7 @@ public final class VersionKeyEditor {
 
   /** Returns the text without the key. */
   public static String without(String yaml) {
-    String text = YamlText.withoutMark(yaml);
+    String text = TextFiles.withoutMark(yaml);
     Optional<Node> root = YamlText.compose(text, new ConfigProblems(KEY));
     if (root.isEmpty() || !(root.get() instanceof MappingNode mapping)) {
       return text;
@@ -95,7 +96,7 @@ public final class VersionKeyEditor {
    * @param yaml a text without the key
    */
   public static String with(String yaml, long version) {
-    String text = YamlText.withoutMark(yaml);
+    String text = TextFiles.withoutMark(yaml);
     String entry = KEY + ": " + version;
     for (Event event : YamlText.events(text)) {
       if (event instanceof MappingStartEvent root) {

@@ -2,6 +2,7 @@ package io.mailraft.config.yaml;
 
 import com.google.common.primitives.Ints;
 import io.mailraft.config.problem.ConfigException;
+import io.mailraft.runtime.file.TextFiles;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,7 +31,7 @@ public final class YamlEditor {
 
   private YamlEditor(String text, String source) throws ConfigException {
     this.source = source;
-    this.body = YamlText.withoutMark(text);
+    this.body = TextFiles.withoutMark(text);
     this.byteOrderMark = text.substring(0, text.length() - body.length());
     this.root =
         YamlText.compose(text, source).filter(node -> !YamlSection.isEmpty(node)).orElse(null);

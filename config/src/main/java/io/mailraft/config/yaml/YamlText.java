@@ -3,11 +3,9 @@ package io.mailraft.config.yaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.value.ByteSizes;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -77,9 +75,9 @@ public final class YamlText {
           file + ": the file is larger than " + ByteSizes.format(FILE_BYTES_MAX));
     }
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      throw new ConfigException(file + ": the file is not UTF-8 text", e);
+      return TextFiles.of(bytes);
+    } catch (TextFiles.NotTextException e) {
+      throw new ConfigException(file + ": " + e.getMessage(), e);
     }
   }
 
@@ -106,7 +104,7 @@ public final class YamlText {
       problems.add(1, "the text is larger than " + ByteSizes.format(TEXT_CHARS_MAX));
       return Optional.empty();
     }
-    String body = withoutMark(text);
+    String body = TextFiles.withoutMark(text); // All positions count from there.
     LoadSettings settings = settings(problems.source(), body);
     try {
       return isPlain(body, settings, problems)
@@ -139,11 +137,6 @@ public final class YamlText {
         // Our readers reject such keys, and name their line.
         .setAllowNonScalarKeys(true)
         .build();
-  }
-
-  /** Returns the text without its byte order mark. All marks count from there. */
-  public static String withoutMark(String text) {
-    return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
   /** Returns the parser's events of a text that {@link #compose} accepts. Parses lazily. */

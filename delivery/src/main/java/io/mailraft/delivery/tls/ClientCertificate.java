@@ -2,6 +2,7 @@ package io.mailraft.delivery.tls;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
+import io.mailraft.runtime.tls.Pem;
 import java.io.IOException;
 import java.io.StringReader;
 import java.security.GeneralSecurityException;
@@ -41,7 +42,7 @@ public record ClientCertificate(PrivateKey key, List<X509Certificate> chain) {
   private static ClientCertificate read(String pem) {
     List<PrivateKey> keys = new ArrayList<>();
     List<X509Certificate> chain = new ArrayList<>();
-    try (PEMParser parser = new PEMParser(new StringReader(pem))) {
+    try (PEMParser parser = new PEMParser(new StringReader(Pem.strict(pem)))) {
       for (Object block = parser.readObject(); block != null; block = parser.readObject()) {
         if (block instanceof X509CertificateHolder certificate) {
           chain.add(new JcaX509CertificateConverter().getCertificate(certificate));

@@ -24,14 +24,11 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.file.TextFiles;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.shell.ShellCommand;
-import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -139,9 +136,7 @@ public final class AccountCommand extends AdminCommand {
       return nonEmpty(first);
     }
     try {
-      BufferedReader input =
-          new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-      return nonEmpty(Optional.ofNullable(input.readLine()).orElse(""));
+      return nonEmpty(TextFiles.firstLine(System.in, Integer.MAX_VALUE));
     } catch (IOException e) {
       throw invalid("cannot read standard input: " + FileErrors.text(e), e);
     }
@@ -358,14 +353,10 @@ public final class AccountCommand extends AdminCommand {
   int importFile(
       @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file)
       throws AdminException {
-    ImportAccountsResponse imported;
-    try {
-      ImportAccountsRequest request =
-          ImportAccountsRequest.newBuilder().setUsersFile(Files.readString(file)).build();
-      imported = rpc(AccountsGrpc.getImportAccountsMethod(), request);
-    } catch (IOException e) {
-      throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
-    }
+    ImportAccountsResponse imported =
+        rpc(
+            AccountsGrpc.getImportAccountsMethod(),
+            ImportAccountsRequest.newBuilder().setUsersFile(readText(file)).build());
     output(
         imported,
         out -> {

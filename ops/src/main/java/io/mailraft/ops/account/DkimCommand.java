@@ -108,7 +108,7 @@ public final class DkimCommand extends AdminCommand {
 
   private String read(String file) {
     try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
-      String text = new String(in.readNBytes(FILE_BYTES_MAX), StandardCharsets.ISO_8859_1);
+      String text = new String(in.readNBytes(FILE_BYTES_MAX), StandardCharsets.UTF_8);
       if (text.isBlank()) {
         throw invalid(file + " is empty");
       }

@@ -15,6 +15,7 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,7 +57,8 @@ public final class SecretCommand extends AdminCommand {
       @Option(
               names = {"-f", "--file"},
               paramLabel = "FILE",
-              description = "Reads the secret from a file, unchanged.")
+              description =
+                  "Reads the secret from a file: a text without its last line end, or binary data.")
           Optional<Path> file)
       throws AdminException {
     ByteString value = file.isPresent() ? read(file.get()) : prompt(name);
@@ -70,10 +72,23 @@ public final class SecretCommand extends AdminCommand {
 
   private ByteString read(Path file) {
     try (InputStream in = Files.newInputStream(file)) {
-      return ByteString.copyFrom(in.readNBytes(BYTES_MAX));
+      ByteString content = ByteString.copyFrom(in.readNBytes(BYTES_MAX));
+      return content.isValidUtf8() ? withoutLineEnd(withoutMark(content)) : content;
     } catch (IOException e) {
       throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }
+  }
+
+  private static ByteString withoutMark(ByteString value) {
+    ByteString mark = ByteString.copyFromUtf8(TextFiles.MARK);
+    return value.startsWith(mark) ? value.substring(mark.size()) : value;
+  }
+
+  private static ByteString withoutLineEnd(ByteString value) {
+    int end = value.size();
+    end -= end > 0 && value.byteAt(end - 1) == '\n' ? 1 : 0;
+    end -= end < value.size() && end > 0 && value.byteAt(end - 1) == '\r' ? 1 : 0;
+    return value.substring(0, end);
   }
 
   private ByteString prompt(String name) {
@@ -89,11 +104,7 @@ public final class SecretCommand extends AdminCommand {
         Arrays.fill(typed, ' ');
         return value;
       }
-      ByteString value = ByteString.copyFrom(System.in.readNBytes(BYTES_MAX));
-      int end = value.size();
-      end -= end > 0 && value.byteAt(end - 1) == '\n' ? 1 : 0;
-      end -= end < value.size() && end > 0 && value.byteAt(end - 1) == '\r' ? 1 : 0;
-      return value.substring(0, end);
+      return withoutLineEnd(withoutMark(ByteString.copyFrom(System.in.readNBytes(BYTES_MAX))));
     } catch (IOException e) {
       throw invalid("cannot read standard input: " + FileErrors.text(e), e);
     }

@@ -59,6 +59,15 @@ final class BackupCipher {
     }
   }
 
+  /** The first segment of a file does not fit the key. */
+  static final class WrongPassphraseException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private WrongPassphraseException(AEADBadTagException cause) {
+      super("the passphrase is wrong, or the encrypted backup is damaged", cause);
+    }
+  }
+
   /** Returns the cipher of a new file. It must encrypt only that one. */
   static BackupCipher create(String passphrase) {
     byte[] salt = new byte[SALT_BYTES];
@@ -104,12 +113,11 @@ final class BackupCipher {
       cipher.updateAAD(header);
       return cipher.doFinal(bytes, 0, length);
     } catch (AEADBadTagException e) {
-      throw new IOException(
-          number == 0
-              ? "the passphrase is wrong, or the encrypted backup is damaged"
-              : "the encrypted backup is damaged or incomplete after byte "
-                  + number * SEGMENT_BYTES,
-          e);
+      throw number == 0
+          ? new WrongPassphraseException(e)
+          : new IOException(
+              "the encrypted backup is damaged or incomplete after byte " + number * SEGMENT_BYTES,
+              e);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every JDK has AES-256-GCM", e);
     }

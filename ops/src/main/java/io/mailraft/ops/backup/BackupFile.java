@@ -7,6 +7,7 @@ import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -65,11 +66,16 @@ public final class BackupFile {
                   + " is not an encrypted backup; if that is expected, restore it without a passphrase"
               : file + " is encrypted; give its passphrase with " + PassphraseOptions.SOURCES);
     }
-    return new BackupFile(
-        file,
-        passphrase.isPresent()
-            ? Optional.of(BackupCipher.of(start, passphrase.get()))
-            : Optional.empty());
+    if (passphrase.isEmpty()) {
+      return new BackupFile(file, Optional.empty());
+    }
+    try {
+      return new BackupFile(file, Optional.of(BackupCipher.of(start, passphrase.get())));
+    } catch (BackupCipher.WrongPassphraseException _) {
+      // The keys of some stored backups include the byte order mark of their passphrase file.
+      String marked = TextFiles.MARK + passphrase.get();
+      return new BackupFile(file, Optional.of(BackupCipher.of(start, marked)));
+    }
   }
 
   private BackupReader reader() throws IOException {

@@ -2,9 +2,9 @@ package io.mailraft.ops.backup;
 
 import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.Console;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.Optional;
@@ -75,11 +75,11 @@ final class PassphraseOptions {
 
   private String read(Path path) {
     try {
-      return Files.readString(path);
+      return TextFiles.read(path);
     } catch (IOException e) {
       throw new ParameterException(
           spec.commandLine(),
-          "cannot read the passphrase from " + path + " as UTF-8 text: " + FileErrors.text(e),
+          "cannot read the passphrase from " + path + ": " + FileErrors.text(e),
           e);
     }
   }

@@ -2,9 +2,9 @@ package io.mailraft.ops.command;
 
 import io.mailraft.config.value.Durations;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine;
@@ -96,7 +96,7 @@ public abstract class BaseCommand {
    */
   public final String readText(Path file) {
     try {
-      return Files.readString(file);
+      return TextFiles.read(file);
     } catch (IOException e) {
       throw invalid("cannot read " + file + ": " + FileErrors.text(e), e);
     }

@@ -11,11 +11,9 @@ import io.mailraft.config.yaml.YamlPatch;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.runtime.file.FileErrors;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -101,9 +99,9 @@ final class ConfigApplyCommand extends AdminCommand implements Callable<Integer>
       throw invalidFile(file, "is too large for a cluster document", new IOException("too large"));
     }
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      throw invalidFile(file, "is not UTF-8 text", e);
+      return TextFiles.of(bytes);
+    } catch (TextFiles.NotTextException e) {
+      throw invalid(ConsoleText.printable(file) + ": " + e.getMessage(), e);
     }
   }
 

@@ -4,8 +4,8 @@ import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.runtime.tls.Pem;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -90,9 +90,9 @@ public final class ImportedSettings {
   /** Returns whether a file is readable, and has an unencrypted PEM block with a label. */
   static boolean hasBlock(Path file, String label) throws IOException {
     return isReadable(file)
-        && Files.readString(file, StandardCharsets.ISO_8859_1)
+        && Pem.read(file)
             .lines()
-            .anyMatch(line -> line.strip().matches("-----BEGIN (RSA |EC )?" + label + "-----"));
+            .anyMatch(line -> line.matches("-----BEGIN (RSA |EC )?" + label + "-----"));
   }
 
   private static boolean isReadable(Path file) {

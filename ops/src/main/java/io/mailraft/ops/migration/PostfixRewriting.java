@@ -5,6 +5,7 @@ import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Value;
 import io.mailraft.ops.migration.PostfixTable.Entry;
 import io.mailraft.ops.migration.PostfixTable.Kind;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -239,7 +240,7 @@ final class PostfixRewriting {
     if (origin.startsWith("/")) {
       Path file = postfix.file(origin);
       result.task("Check that " + file + " is that of the old server; it gave names their domain.");
-      origin = Files.isReadable(file) ? Files.readString(file).strip() : "";
+      origin = Files.isReadable(file) ? TextFiles.read(file).strip() : "";
     }
     if (Kind.of(origin) != Kind.NAME || origin.contains(PostfixDefaults.MACHINE)) {
       entry.blocks("the domain of this name is unknown; set myorigin to it");

@@ -2,6 +2,7 @@ package io.mailraft.ops.migration;
 
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.ImportedSettings.Omission;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -264,10 +265,15 @@ final class PostfixSettings {
     if (Files.size(file) > FILE_BYTES_MAX) {
       throw new IOException(file + " is larger than " + FILE_BYTES_MAX + " bytes");
     }
+    // Postfix reads bytes, so comments can have any encoding.
+    String text =
+        TextFiles.withoutMark(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+    if (text.indexOf(0) >= 0) {
+      throw new IOException(file + " has null bytes, like UTF-16; save it as UTF-8");
+    }
     List<Line> lines = new ArrayList<>();
     int number = 0;
-    for (String line :
-        new String(Files.readAllBytes(file), StandardCharsets.UTF_8).lines().toList()) {
+    for (String line : text.lines().toList()) {
       number++;
       if (line.isBlank() || line.stripLeading().startsWith("#")) {
         continue;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.toml.TomlMapper;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -68,13 +69,14 @@ final class ZoneMtaSettings {
       throw new IOException(file + ": files include each other");
     }
     boolean json = file.toString().endsWith(".json");
-    String text = Files.readString(file);
     ObjectNode settings;
     try {
       settings =
-          (json ? JSON : TOML).readTree(text) instanceof ObjectNode object
+          (json ? JSON : TOML).readTree(TextFiles.read(file)) instanceof ObjectNode object
               ? object
               : JSON.createObjectNode();
+    } catch (TextFiles.NotTextException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
     } catch (JacksonException e) {
       throw new IOException(
           file

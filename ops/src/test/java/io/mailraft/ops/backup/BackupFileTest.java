@@ -3,6 +3,7 @@ package io.mailraft.ops.backup;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.Baseline;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -29,5 +30,17 @@ class BackupFileTest {
         "mailraft backup " + (Baseline.NUMBER + 1) + "\n", " was written by a later build");
     assertRefused("mailraft backup x\n", " is not a backup");
     assertRefused("", " is not a backup");
+  }
+
+  @Test
+  void a_key_that_includes_the_byte_order_mark_of_its_passphrase_file_is_found() throws Exception {
+    Path file = directory.resolve("backup");
+    try (OutputStream out = Files.newOutputStream(file);
+        OutputStream plain = BackupCipher.create("\uFEFFcorrect horse").encrypt(out)) {
+      plain.write('x');
+    }
+    // This message needs the decrypted content.
+    assertThatThrownBy(() -> BackupFile.open(file, Optional.of("correct horse")))
+        .hasMessageStartingWith(file + " is not a backup");
   }
 }

@@ -2,7 +2,6 @@ package io.mailraft.runtime.tls;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -45,7 +44,7 @@ public final class Authorities {
    * @throws IOException if the file cannot be read, or has no certificate
    */
   public static List<Certificate> read(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
+    try (InputStream in = Pem.open(file)) {
       List<Certificate> all =
           new ArrayList<>(CertificateFactory.getInstance("X.509").generateCertificates(in));
       if (all.isEmpty()) {

@@ -3,6 +3,7 @@ package io.mailraft.security.account;
 import com.google.common.base.Splitter;
 import com.google.common.collect.Sets;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.runtime.file.TextFiles;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +32,8 @@ public record UserEntry(Account account, PasswordHash hash) {
    *     because the rest of the line is secret
    */
   static Optional<UserEntry> parse(String line) {
-    String text = line.strip();
+    // Joined files have a byte order mark before each part.
+    String text = TextFiles.withoutMark(line).strip();
     if (text.isEmpty() || text.startsWith("#")) {
       return Optional.empty();
     }

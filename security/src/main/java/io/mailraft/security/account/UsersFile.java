@@ -1,10 +1,8 @@
 package io.mailraft.security.account;
 
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -97,14 +95,9 @@ public final class UsersFile {
       throw new IOException(file + ": larger than " + FILE_BYTES_MAX + " bytes");
     }
     try {
-      return StandardCharsets.UTF_8
-          .newDecoder()
-          .decode(ByteBuffer.wrap(bytes))
-          .toString()
-          .lines()
-          .toList();
-    } catch (CharacterCodingException e) {
-      throw new IOException(file + ": is not UTF-8 text", e);
+      return TextFiles.of(bytes).lines().toList();
+    } catch (TextFiles.NotTextException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
     }
   }
 

@@ -5,13 +5,16 @@ import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.queue.raft.auth.Signatures;
+import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.Findings;
+import io.mailraft.runtime.tls.Pem;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyStore;
@@ -191,7 +194,7 @@ public final class TlsIdentity {
 
   private static Loaded load(ListenerCertificate.Files files) throws IOException {
     try {
-      TlsKeyPair read = TlsKeyPair.of(files.key().toFile(), files.certificate().toFile());
+      TlsKeyPair read = TlsKeyPair.of(Pem.open(files.key()), Pem.open(files.certificate()));
       List<X509Certificate> chain = read.certificateChain();
       TlsKeyPair pair = TlsKeyPair.of(jdkKey(read.privateKey()), chain);
       // Armeria compares them, too, but accepts RSA keys of different sizes.
@@ -199,6 +202,8 @@ public final class TlsIdentity {
         throw wrongKey(files);
       }
       return load(pair);
+    } catch (FileSystemException e) {
+      throw new IOException("cannot use " + FileErrors.text(e), e);
     } catch (GeneralSecurityException | RuntimeException e) {
       // Armeria has no type of exception for a wrong key.
       if (String.valueOf(e.getMessage()).contains("does not match the")) {

@@ -8,6 +8,7 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.delivery.dkim.PublicKeyRecord;
+import io.mailraft.runtime.tls.Pem;
 import java.io.ByteArrayOutputStream;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -80,7 +81,7 @@ record DkimKeyPair(KeyAlgorithm algorithm, byte[] privateKey, String record) {
   static DkimKeyPair parse(String pem) {
     Matcher matcher = PEM.matcher(pem);
     if (!matcher.find() || !requireNonNull(matcher.group(1)).equals(matcher.group(3))) {
-      return ofPlainBase64(pem.strip());
+      return ofPlainBase64(Pem.strict(pem).strip());
     }
     byte[] encoded;
     try {

@@ -8,6 +8,7 @@ import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
+import io.mailraft.runtime.tls.Pem;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
@@ -114,7 +115,7 @@ final class KeyFiles {
       if (Files.size(file) > FILE_BYTES_MAX) {
         throw new IOException("too large for a key");
       }
-      DkimKey key = domains.importKey(domain.get(), selector.get(), Files.readString(file));
+      DkimKey key = domains.importKey(domain.get(), selector.get(), Pem.read(file));
       if (stored.isEmpty()) {
         LOG.info("DKIM key imported domain={} selector={}", domain.get(), key.selector());
         if (domains.get(domain.get()).owners().isEmpty()) {

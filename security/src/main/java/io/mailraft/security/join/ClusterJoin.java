@@ -10,6 +10,7 @@ import io.mailraft.delivery.route.SystemSource;
 import io.mailraft.queue.raft.auth.JoinClient;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.file.TextFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -222,14 +223,14 @@ public final class ClusterJoin {
   }
 
   private static Optional<String> firstKey(String file) {
-    return file.strip().lines().findFirst().map(String::strip);
+    return TextFiles.withoutMark(file).strip().lines().findFirst().map(String::strip);
   }
 
   private MembershipFile write(JoinResponse response) throws IOException {
     PreviousData previous = new PreviousData(dataDirectory);
     if (!previous.contains(secretsKeyFile)
         && Files.exists(secretsKeyFile)
-        && !firstKey(Files.readString(secretsKeyFile)).equals(firstKey(response.getSecretsKey()))) {
+        && !firstKey(TextFiles.read(secretsKeyFile)).equals(firstKey(response.getSecretsKey()))) {
       throw new IOException(
           secretsKeyFile
               + " has another key than the cluster; delete it, or copy the file of a member, and"

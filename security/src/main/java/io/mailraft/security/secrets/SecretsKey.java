@@ -7,9 +7,9 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.api.secrets.WrappedKey;
 import io.mailraft.runtime.file.PrivateFiles;
+import io.mailraft.runtime.file.TextFiles;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -92,7 +92,7 @@ public final class SecretsKey {
   private static List<Key> read(Path file) throws IOException {
     String text;
     try {
-      text = Files.readString(file);
+      text = TextFiles.read(file);
     } catch (IOException e) {
       throw unusable(file, e);
     }

@@ -56,7 +56,8 @@ class ProxyClusterTest {
           """
               .formatted(sink.port(), OF_HAPROXY, haproxy.server(), OF_SOCKS, socks.server());
       assertThat(run.apply(document).text()).contains("pool[1].proxy.auth.secret");
-      Path secret = Files.writeString(directory.resolve("secret"), PASSWORD);
+      // As an editor of Windows saves it.
+      Path secret = Files.writeString(directory.resolve("secret"), "\uFEFF" + PASSWORD + "\r\n");
       CommandResult.expect(0, n1, "secret", "set", "proxy", "-f", secret.toString());
       CommandResult applied = run.apply(document);
       assertThat(applied.status()).as(applied.text()).isZero();

@@ -9,10 +9,10 @@ import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.shell.ShellCommand;
+import io.mailraft.runtime.tls.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -271,7 +271,7 @@ public final class PeerCertificates {
 
   private static List<byte[]> blocks(Path file, String type) throws IOException {
     List<byte[]> found = new ArrayList<>();
-    String text = Files.readString(file, US_ASCII);
+    String text = Pem.read(file);
     String begin = "-----BEGIN " + type + "-----";
     int from = text.indexOf(begin);
     while (from >= 0) {
