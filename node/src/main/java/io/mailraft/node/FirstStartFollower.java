@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -25,8 +27,11 @@ final class FirstStartFollower implements SettingsFollower.Cluster {
 
   private final Queue queue;
   private final Path dataDirectory;
+
+  /** The refresh for the newest version of the document. */
+  private final SortedMap<Long, CompletableFuture<Void>> refreshes = new TreeMap<>();
+
   private volatile Optional<FirstStartSettings> last = Optional.empty();
-  private volatile long version;
   private LoadedConfig loaded;
   private List<Object> compared = List.of();
   private Map<String, String> record;
@@ -50,11 +55,22 @@ final class FirstStartFollower implements SettingsFollower.Cluster {
 
   /** Lets {@code config check} see a change at once. A hung disk must not delay the change. */
   private void awaitDocument() {
-    if (version != queue.documents().present().version()) {
-      CompletableFuture.runAsync(this::refresh, Thread::startVirtualThread)
-          .completeOnTimeout(null, INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-          .join();
+    long version = queue.documents().present().version();
+    CompletableFuture<Void> refreshed;
+    synchronized (refreshes) {
+      refreshes.headMap(version).clear();
+      refreshed = refreshes.computeIfAbsent(version, _ -> refreshAsync());
     }
+    refreshed.join();
+  }
+
+  private CompletableFuture<Void> refreshAsync() {
+    return CompletableFuture.runAsync(this::refresh, Thread::startVirtualThread)
+        .exceptionally(failure -> {
+          LOG.debug("cannot compare the settings; the periodic task tries again", failure);
+          return null;
+        })
+        .completeOnTimeout(null, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -76,7 +92,7 @@ final class FirstStartFollower implements SettingsFollower.Cluster {
 
   private synchronized void refresh() {
     ClusterDocument document = queue.documents().present();
-    version = document.version();
+    long version = document.version();
     List<Object> state = List.of(version, queue.members().current(), queue.members().shards());
     try {
       if (version > 0 && !state.equals(compared)) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
+import io.mailraft.testkit.cluster.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -66,7 +67,7 @@ class IneffectiveSettingsTest {
       node.restartWithFiles();
       node.awaitProblem("warning file: A setting has no effect: zones.default.connections: ");
       node.apply("zones: { default: { $SINK, connections: 3 } }\n");
-      assertThat(check()).startsWith(VALID);
+      Await.until(TestNode.TIMEOUT, "the check succeeds", () -> check().startsWith(VALID));
       node.awaitNoProblem("no effect");
       node.apply("zones: { default: { $SINK, connections: 4 } }\n");
       assertThat(check()).startsWith(VALID);

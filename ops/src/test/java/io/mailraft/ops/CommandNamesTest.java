@@ -76,7 +76,7 @@ class CommandNamesTest {
   private static final Set<String> TEST_MODULES = Set.of("harness", "testkit", "torture");
 
   /** Other programs that pages quote with a long option. */
-  private static final String OTHER_PROGRAMS = "curl|docker|git|helm|kubectl|swaks|systemctl";
+  private static final String OTHER_PROGRAMS = "curl|docker|git|helm|kubectl|rsync|swaks|systemctl";
 
   private static CommandLine commands;
 
@@ -163,6 +163,17 @@ class CommandNamesTest {
         .findFirst();
   }
 
+  /** Like {@link #problem}, but a text can omit the group of a command, like {@code node}. */
+  private static Optional<String> problemInText(String line) {
+    String first = line.split(" ", -1)[0];
+    return problem(line)
+        .filter(_ ->
+            commands.getSubcommands().containsKey(first)
+                || commands.getSubcommands().entrySet().stream()
+                    .filter(group -> group.getValue().getSubcommands().containsKey(first))
+                    .allMatch(group -> problem(group.getKey() + " " + line).isPresent()));
+  }
+
   private static boolean isExpected(Exception error) {
     return switch (error) {
       case MissingParameterException _ -> true;
@@ -193,24 +204,17 @@ class CommandNamesTest {
    * is recognized by its long option.
    */
   private static Pattern shortened() {
-    String subcommands =
-        commands.getSubcommands().values().stream()
-            .flatMap(group -> group.getSubcommands().keySet().stream())
-            .collect(Collectors.joining("|"));
     return Pattern.compile(
-        "`(?=(?:%s) [-a-z][^`\n]*`|(?!(?:mailraft|%s|%s) )[a-z][-a-z]*(?: [-a-zA-Z]+)* --[a-z][^`\n]*`)%s"
+        "`(?=(?:%s) [-a-z][^`\n]*`|(?!(?:mailraft|%s) )[a-z][-a-z]*(?: [-a-zA-Z]+)* --[a-z][^`\n]*`)%s"
             .formatted(
-                String.join("|", commands.getSubcommands().keySet()),
-                OTHER_PROGRAMS,
-                subcommands,
-                WORDS));
+                String.join("|", commands.getSubcommands().keySet()), OTHER_PROGRAMS, WORDS));
   }
 
   @Test
   void an_unknown_command_without_the_name_of_the_program_is_noticed() {
     assertThat(shortened().matcher("with `export --shard`, or `curl --fail`").results())
         .singleElement()
-        .satisfies(found -> assertThat(problem(found.group(1))).isPresent());
+        .satisfies(found -> assertThat(problemInText(found.group(1))).isPresent());
   }
 
   @Test
@@ -227,7 +231,8 @@ class CommandNamesTest {
       for (String line : quotations.map(each -> each.group(1)).toList()) {
         if (!NO_COMMAND.matcher(line).lookingAt()) {
           checked++;
-          problem(line).ifPresent(error -> problems.add(ROOT.relativize(file) + ": " + error));
+          problemInText(line)
+              .ifPresent(error -> problems.add(ROOT.relativize(file) + ": " + error));
         }
       }
     }

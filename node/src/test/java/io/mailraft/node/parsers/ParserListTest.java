@@ -43,7 +43,7 @@ class ParserListTest {
   private static final Map<String, String> TRUSTED =
       Map.of(
           "files of the operator",
-          "ConfigLoader HostNames UserEntry PasswordHash ClientCertificate",
+          "ConfigLoader HostNames UserEntry PasswordHash ClientCertificate YamlPatch",
           "resources of the program",
           "Phrase ReplyRules AdminOpenApi",
           "rows that nodes have stored",

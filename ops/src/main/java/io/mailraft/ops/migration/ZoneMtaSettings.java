@@ -69,14 +69,18 @@ final class ZoneMtaSettings {
       throw new IOException(file + ": files include each other");
     }
     boolean json = file.toString().endsWith(".json");
+    String text;
+    try {
+      text = TextFiles.read(file);
+    } catch (TextFiles.NotTextException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
+    }
     ObjectNode settings;
     try {
       settings =
-          (json ? JSON : TOML).readTree(TextFiles.read(file)) instanceof ObjectNode object
+          (json ? JSON : TOML).readTree(text) instanceof ObjectNode object
               ? object
               : JSON.createObjectNode();
-    } catch (TextFiles.NotTextException e) {
-      throw new IOException(file + ": " + e.getMessage(), e);
     } catch (JacksonException e) {
       throw new IOException(
           file

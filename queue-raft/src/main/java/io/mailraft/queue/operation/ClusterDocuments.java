@@ -1,5 +1,6 @@
 package io.mailraft.queue.operation;
 
+import com.google.common.collect.Lists;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.SetDocument;
 import io.mailraft.queue.control.ClusterDocument;
@@ -80,9 +81,10 @@ public final class ClusterDocuments {
     return history.get().versions();
   }
 
-  /** Returns all stored versions with their texts, oldest first. */
+  /** Returns all stored versions, oldest first. Each text is read when it is used. */
   public List<ClusterDocument> all() {
-    return history.get().all();
+    return Lists.transform(
+        versions().reversed(), each -> version(each.version()).orElseGet(this::present));
   }
 
   /**
