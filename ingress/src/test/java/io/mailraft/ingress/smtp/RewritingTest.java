@@ -184,7 +184,7 @@ final class RewritingTest {
         .containsExactly(
             "rcpt@example.net  false",
             "archive@example.com NEVER true",
-            "Rcpt@EXAMPLE.net NEVER true");
+            "Rcpt@example.net NEVER true");
     assertThat(stored.text()).isEqualTo(content.replace("\n", "\r\n"));
   }
 

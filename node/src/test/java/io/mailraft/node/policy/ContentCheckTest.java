@@ -141,7 +141,7 @@ class ContentCheckTest {
   }
 
   @Test
-  void a_milter_changes_the_spelling_of_recipients() throws Exception {
+  void recipients_stay_if_a_milter_changes_their_spelling() throws Exception {
     assertThat(
             mail.send(
                 "X-Do: recipient <bob@EXAMPLE.net>",
@@ -150,7 +150,7 @@ class ContentCheckTest {
                 "X-Do: remove <eve@example.net>"))
         .startsWith("250 ");
     assertThat(mail.received().recipients())
-        .containsExactlyInAnyOrder("bob@EXAMPLE.net", "eve@EXAMPLE.net");
+        .containsExactlyInAnyOrder("bob@example.net", "eve@example.net");
   }
 
   @Test

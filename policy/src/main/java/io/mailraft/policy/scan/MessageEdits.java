@@ -168,16 +168,19 @@ final class MessageEdits {
 
   /** Adds a recipient, written as a path with or without brackets. */
   void addRecipient(String path) throws IOException {
-    String address = address(path);
-    removed.remove(address);
-    added.add(address);
+    removed.remove(address(path));
+    added.add(written(path));
   }
 
   /** Removes a recipient, written as a path with or without brackets. */
   void removeRecipient(String path) throws IOException {
-    String address = address(path);
-    added.remove(address);
-    removed.add(address);
+    removed.add(address(path));
+    // An addition in another spelling stays, because scanners replace a recipient in this way.
+    added.remove(written(path));
+  }
+
+  private static String written(String path) {
+    return path.startsWith("<") && path.endsWith(">") ? path.substring(1, path.length() - 1) : path;
   }
 
   private static String address(String path) throws IOException {

@@ -132,7 +132,7 @@ class TrafficTest {
   @Test
   void invalid_test_messages_are_rejected() {
     assertThat(mailraft("send", "nobody"))
-        .isEqualTo(new Output(2, "to: 'nobody' is not an address such as ada@example.net\n"));
+        .isEqualTo(new Output(2, "to: 'nobody' is not an address such as user@example.com\n"));
     assertThat(mailraft("send", "a@ok.example\r\nBcc: b@ok.example").status()).isEqualTo(2);
     assertThat(mailraft("send", "a@ok.example", "--subject", "x\r\nBcc: b").status()).isEqualTo(2);
     assertThat(mailraft("send", "a@ok.example", "--zone", "absent"))
