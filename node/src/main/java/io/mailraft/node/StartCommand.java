@@ -114,7 +114,7 @@ final class StartCommand extends LocalCommand {
             InstantSource.system(),
             logs,
             onFailure);
-    CrashMarker.deleteAtExit(config.node().dataDir());
+    PrintStream stdout = CrashMarker.install(config.node().dataDir(), out);
     node.follow(sources(), restartAdvice());
     FatalErrorHandler uncaught = new FatalErrorHandler(onFailure);
     Thread.setDefaultUncaughtExceptionHandler(uncaught);
@@ -149,7 +149,7 @@ final class StartCommand extends LocalCommand {
                 Thread.setDefaultUncaughtExceptionHandler(uncaught);
                 JoinedFile.write(file(), config).ifPresent(LOG::warn);
                 started.set(true);
-                out.println(description);
+                stdout.println(description);
               } catch (IOException | RuntimeException e) {
                 onFailure.accept(e);
               } catch (InterruptedException e) {

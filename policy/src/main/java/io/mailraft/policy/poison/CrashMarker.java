@@ -1,79 +1,94 @@
 package io.mailraft.policy.poison;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.mailraft.runtime.file.DurableFiles;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * File that distinguishes a crash from a kill. A process that ends by itself deletes the file.
- * After SIGKILL or a power cut, the file is still there.
+ * File that distinguishes a crash from a kill. After SIGKILL or a power cut, the file is as the
+ * process has left it.
  *
- * <p>No Java code runs in a crash, so others delete the file:
+ * <p>No Java code runs in a crash, and a container can lack the shell with which the JVM would run
+ * a command. So others change the file:
  *
  * <ul>
- *   <li>the C library, in {@code exit}, which {@link Runtime#halt} calls;
- *   <li>the commands that the start script gives to the JVM for a fatal error and for a lack of
- *       memory. They find the path in an environment variable.
+ *   <li>the C library deletes it in {@code exit}, which {@link Runtime#halt} calls;
+ *   <li>the JVM writes its report of a fatal error or a lack of memory into it, because the file is
+ *       the {@linkplain JvmOutput output of the JVM}.
  * </ul>
  */
 public final class CrashMarker {
   private static final Logger LOG = LoggerFactory.getLogger(CrashMarker.class);
 
   private static final String FILE = "running";
-  private static final String VARIABLE = "MAILRAFT_RUNNING_FILE";
+
+  /** Beginnings of the reports with which HotSpot ends a process. */
+  private static final List<String> LAST_WORDS =
+      List.of(
+          "Terminating due to ",
+          "# A fatal error has been detected",
+          "# There is insufficient memory");
+
+  private static final int REPORT_CHARS_MAX = 2_000;
 
   private CrashMarker() {}
 
-  /** Creates the file. Returns whether it was missing. */
+  /** Creates an empty file. Returns whether the previous process has ended by itself. */
   static boolean renew(Path dataDirectory) throws IOException {
     Path file = dataDirectory.resolve(FILE);
+    boolean hasEnded = true;
     if (Files.exists(file)) {
-      return false;
+      if (Files.size(file) == 0) {
+        return false;
+      }
+      Optional<String> report = report(Files.readString(file, StandardCharsets.ISO_8859_1));
+      report.ifPresent(text -> LOG.warn("the previous process has crashed report=\"{}\"", text));
+      hasEnded = report.isPresent();
     }
-    Files.createFile(file);
-    // Without the fsync, a power cut could remove the file, and would look like a crash.
+    Files.write(file, new byte[0]);
+    // Without the fsyncs, a power cut could undo this, and would look like a crash.
+    DurableFiles.sync(file);
     DurableFiles.sync(dataDirectory);
-    return true;
+    return hasEnded;
   }
 
-  /** Makes this process delete the file when it ends by itself. Called once. */
-  @SuppressWarnings("restricted")
-  public static void deleteAtExit(Path dataDirectory) {
+  /** Returns the report of a crash in the output of a JVM; empty if there is none. */
+  static Optional<String> report(String output) {
+    return LAST_WORDS.stream()
+        .map(output::indexOf)
+        .filter(start -> start >= 0)
+        .findFirst()
+        .map(start ->
+            output.substring(start, Math.min(output.length(), start + REPORT_CHARS_MAX)).strip());
+  }
+
+  /**
+   * Makes this process change the file when it ends by itself. Called once.
+   *
+   * @param out standard output
+   * @return the stream that replaces {@code out}
+   */
+  public static PrintStream install(Path dataDirectory, PrintStream out) {
+    Path file = dataDirectory.resolve(FILE).toAbsolutePath();
     try {
-      Linker linker = Linker.nativeLinker();
-      SymbolLookup libc = linker.defaultLookup();
-      MemorySegment path =
-          Arena.global().allocateFrom(dataDirectory.resolve(FILE).toAbsolutePath().toString());
-      int registered =
-          (int)
-              linker
-                  .downcallHandle(
-                      libc.findOrThrow("__cxa_atexit"),
-                      FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, ADDRESS))
-                  .invokeExact(libc.findOrThrow("unlink"), path, MemorySegment.NULL);
-      int exported =
-          (int)
-              linker
-                  .downcallHandle(
-                      libc.findOrThrow("setenv"),
-                      FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, JAVA_INT))
-                  .invokeExact(Arena.global().allocateFrom(VARIABLE), path, 1);
-      if (registered != 0 || exported != 0) {
-        throw new IllegalStateException("the C library has refused the call");
-      }
-    } catch (Throwable e) { // Method handles declare it.
+      var _ =
+          CLibrary.call(
+              "__cxa_atexit",
+              CLibrary.function("unlink"),
+              Arena.global().allocateFrom(file.toString()),
+              0L);
+      return JvmOutput.divertTo(file);
+    } catch (IOException e) {
       LOG.warn("crashes will not be counted for poison messages error=\"{}\"", e.toString());
+      return out;
     }
   }
 }

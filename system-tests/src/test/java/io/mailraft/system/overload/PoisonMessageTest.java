@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.admin.ZoneStatus;
 import io.mailraft.api.client.UnreachableException;
 import io.mailraft.harness.InTier;
+import io.mailraft.harness.Needs;
+import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.ops.cluster.VerifyStateCommand;
 import io.mailraft.system.cluster.ClusterRun;
@@ -18,6 +20,7 @@ import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.LocalCluster;
+import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
@@ -26,6 +29,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -94,7 +99,7 @@ class PoisonMessageTest {
                 case 1 -> System.exit(0);
                 case 2 -> { while (true) { KEPT.add(new byte[1 << 30]); } }
                 case 3 -> {
-                  new ProcessBuilder("sh", "-c", "kill -SEGV " + ProcessHandle.current().pid()).start();
+                  new ProcessBuilder("bash", "-c", "kill -SEGV " + ProcessHandle.current().pid()).start();
                   Thread.sleep(60_000);
                 }
                 default -> Runtime.getRuntime().halt(1);
@@ -135,9 +140,15 @@ class PoisonMessageTest {
   }
 
   private NodeProcess start(int nodes, String hookTimeout) throws Exception {
+    return start(nodes, hookTimeout, Map.of());
+  }
+
+  private NodeProcess start(
+      int nodes, String hookTimeout, Map<String, NodeEnvironment> environments) throws Exception {
     cluster =
         LocalCluster.create(
             LocalCluster.Options.of(nodes, sink.port())
+                .withEnvironments(environments)
                 .withJavaOptions(
                     "-XX:-CreateCoredumpOnCrash",
                     "-XX:ErrorFile=/dev/null",
@@ -289,6 +300,50 @@ class PoisonMessageTest {
     supervise("the released message has arrived", () -> arrived.containsAll(recipients(30)));
     cluster.awaitReady(node, TIMEOUT);
     assertThat(get(node, "/metrics")).contains("mailraft_poison_deliveries 0.0");
+  }
+
+  @Test
+  @InTier(Tier.CLUSTER)
+  @Needs({Prerequisite.ROOT, Prerequisite.SHELL})
+  void i13_crashes_of_the_jvm_count_without_a_shell_and_a_kill_does_not() throws Exception {
+    List<String> withoutShell =
+        List.of(
+            "unshare",
+            "--mount",
+            "bash",
+            "-c",
+            "mount --bind /dev/null /bin/sh && exec \"$@\"",
+            "bash");
+    NodeEnvironment container =
+        new NodeEnvironment(
+            Optional.empty(), withoutShell, "127.0.0.1", "127.0.0.1", Map.of(), List.of());
+    NodeProcess node = start(1, "5m", Map.of("n1", container));
+    Files.write(file("crash.calls"), new byte[1]); // Skips System.exit.
+    suspend(node);
+    String poison = submit(node, "crash", recipients(1));
+    resume(node);
+    assertThat(node.awaitExit(TIMEOUT)).as("out of memory").isEqualTo(3);
+    node.start();
+    assertThat(node.awaitExit(TIMEOUT)).as("fatal error").isEqualTo(1);
+    Files.delete(file("armed"));
+    supervise("the message has arrived", () -> arrived.containsAll(recipients(1)));
+    cluster.awaitReady(node, TIMEOUT);
+    assertThat(get(node, "/v1/messages/" + poison + "/events"))
+        .contains("(incident 2 of this message)");
+    assertThat(node.errorLog()).content().contains("OutOfMemoryError", "A fatal error");
+
+    Files.createFile(file("armed"));
+    String waiting = submit(node, "wait", List.of("to-waiting@d0.example"));
+    Await.until(TIMEOUT, "the hook runs", () -> calls("wait") > 0);
+    // The file of the marker is not empty after a thread dump.
+    new ProcessBuilder("bash", "-c", "kill -QUIT " + node.pid()).start().waitFor();
+    Await.until(TIMEOUT, "the thread dump", () -> node.outputLog().toFile().length() > 10_000);
+    node.kill();
+    Files.delete(file("armed"));
+    node.start();
+    supervise("the message has arrived", () -> arrived.contains("to-waiting@d0.example"));
+    cluster.awaitReady(node, TIMEOUT);
+    assertThat(get(node, "/v1/messages/" + waiting + "/events")).doesNotContain("incident");
   }
 
   @Test
