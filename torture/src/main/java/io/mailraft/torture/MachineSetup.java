@@ -178,11 +178,6 @@ final class MachineSetup implements AutoCloseable {
     return network.map(NodeNetwork::address).orElse("127.0.0.1");
   }
 
-  /** Returns the network that contains all addresses of the sink. */
-  String sinkRange() {
-    return network.map(NodeNetwork::range).orElse("127.0.0.0/8");
-  }
-
   LoopDisk disk(String node) {
     return Optional.ofNullable(disks.get(node))
         .orElseThrow(() -> new IllegalStateException("no separate disk for node " + node));

@@ -113,12 +113,11 @@ final class TestBed implements AutoCloseable {
    */
   private static String settings(MachineSetup setup, Optional<ApplicationServers> servers) {
     return "queue: { minFreeBytes: 128MiB, snapshotLogBytes: 24MiB }\n"
-        + "delivery: { helo: \"${node}.example\", allowedNetworks: [%s]"
-            .formatted(setup.sinkRange())
+        + "delivery: { helo: \"${node}.example\""
         + servers
             .map(started ->
-                " }\ndns: { servers: [\"%s:%d\"] }\n"
-                    .formatted(setup.sinkAddress(), started.dnsPort()))
+                ", allowedNetworks: [%s] }\ndns: { servers: [\"%s:%d\"] }\n"
+                    .formatted(setup.network().range(), setup.sinkAddress(), started.dnsPort()))
             .orElse(", " + SINK_SETTINGS + " }\n");
   }
 
