@@ -91,6 +91,13 @@ class CustomerLifeTest {
     Await.until(TIMEOUT, program, () -> Assertions.contentOf(log.toFile()).contains(ready));
   }
 
+  /** With this setting, the node sends no queries to NSD, which is on loopback. */
+  private void setUntrustedAccounts(boolean value) throws Exception {
+    String key = "untrustedAccounts: ";
+    String others = node.document().replace(key + !value + "\n", "");
+    node.apply(others + key + value + "\n");
+  }
+
   private void loadZone() throws Exception {
     Files.writeString(directory.resolve("zone"), zone);
     serve(
@@ -202,6 +209,7 @@ class CustomerLifeTest {
       String proof = added.at("/data/records/0/name").asText() + ".shop.example";
       assertThat(resolver.lookupAgain(proof, Type.TXT).join())
           .isEqualTo(new DnsResolver.Answer.NoName());
+      setUntrustedAccounts(false);
       publish(added);
       Await.until(
           TIMEOUT,
@@ -233,6 +241,7 @@ class CustomerLifeTest {
       assertThat(email(leaked.getSecret()).at("/error/name").asText()).isEqualTo("invalid_api_key");
 
       node.removeAccount("first");
+      setUntrustedAccounts(true);
       HttpCaller second = provider.customer(account("second"));
       String other = provider.key("second", Role.MANAGE).getSecret();
       JsonNode taken = resend(other, "domains.create({name: 'shop.example'})");
@@ -243,6 +252,11 @@ class CustomerLifeTest {
       JsonNode aliased = taken.deepCopy();
       ((ObjectNode) aliased.at("/data/records/0")).put("name", "key");
       publish(aliased);
+      assertThat(verify(second, "shop.example"))
+          .as("with a name server on loopback, and a resolver that remembers the missing record")
+          .isEqualTo("pending");
+      setUntrustedAccounts(false);
+      assertThat(verify(second, "shop.example")).isNotEqualTo("pending");
       Await.until(
           TIMEOUT,
           "the proof behind an alias",
