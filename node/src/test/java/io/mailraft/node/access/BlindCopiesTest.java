@@ -28,6 +28,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** An account neither sees nor stops the blind copies of its mail (I12). */
 @InTier(Tier.CLUSTER)
@@ -200,12 +202,48 @@ class BlindCopiesTest {
   }
 
   @Test
-  void time_and_zone_of_a_message_do_not_apply_to_its_copy() throws Exception {
-    String id = customers.send("shop", "ada@example.net", ", 'sendAt': '300d', 'zone': 'chosen'");
+  void the_zone_of_a_message_does_not_apply_to_its_copy() throws Exception {
+    String id = customers.send("shop", "ada@example.net", ", 'zone': 'chosen'");
     awaitCopy(id, "delivered");
     assertThat(copy(id).get("zone").asText()).isEqualTo("default");
     assertThat(customers.delivery("shop", id).get("zone").asText()).isEqualTo("chosen");
-    assertThat(customers.delivery("shop", id).get("state").asText()).isEqualTo("deferred");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DELETE, /v1/messages/%s", "POST, /emails/%s/cancel", "DELETE, /message/%s/1"})
+  void the_copy_of_scheduled_mail_waits_and_is_cancelled_with_it(String method, String path) {
+    String id = customers.send("shop", "ada@example.net", ", 'sendAt': '20d'");
+    assertThat(copy(id).get("state").asText()).isEqualTo("deferred");
+    assertThat(Customers.json(customers.http("shop", method, path.formatted(id), "")).toString())
+        .doesNotContain("vault");
+    assertThat(copy(id).get("state").asText()).isEqualTo("cancelled");
+  }
+
+  @Test
+  void the_copy_of_scheduled_mail_follows_its_new_time() throws Exception {
+    String id = customers.send("shop", "ada@example.net", ", 'sendAt': '2d'");
+    for (String time : List.of("20d", "1d")) {
+      var _ =
+          Customers.json(
+              customers.http("shop", "PATCH", "/v1/messages/" + id, "{'sendAt': '" + time + "'}"));
+      assertThat(copy(id).get("next"))
+          .isNotNull()
+          .isEqualTo(customers.delivery("shop", id).get("next"));
+    }
+    var _ = Customers.json(customers.http("shop", "PUT", "/message/" + id + "/1", ""));
+    awaitCopy(id, "delivered");
+  }
+
+  @Test
+  void the_copy_of_scheduled_mail_leaves_if_one_recipient_gets_it() throws Exception {
+    String id =
+        customers.send("shop", "ada@example.net", ", 'cc': 'bob@example.net', 'sendAt': '2d'");
+    Supplier<String> state =
+        () -> customers.get("auditor", "/v1/messages/" + id).at("/deliveries/2/state").asText();
+    var _ = Customers.json(customers.http("shop", "DELETE", "/message/" + id + "/1", ""));
+    assertThat(state.get()).isEqualTo("deferred");
+    var _ = Customers.json(customers.http("shop", "PUT", "/message/" + id + "/2", ""));
+    Await.until(TIMEOUT, "the copy", () -> state.get().equals("delivered"));
   }
 
   @Test

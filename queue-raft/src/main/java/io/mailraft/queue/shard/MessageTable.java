@@ -125,7 +125,7 @@ final class MessageTable {
     // read a clock.
     List<StoredDelivery> rows =
         record.getRecipientsList().stream()
-            .map(recipient -> row(recipient, record.getEnvelope(), stampMillis))
+            .map(recipient -> row(recipient, record.getEnvelope(), at))
             .toList();
     // In a restored message, only copies may be open.
     boolean hasOpenOwn =
@@ -204,10 +204,11 @@ final class MessageTable {
   }
 
   /** Creates the row of a new delivery. */
-  private static StoredDelivery row(Recipient recipient, Envelope envelope, long stampMillis) {
+  private static StoredDelivery row(Recipient recipient, Envelope envelope, AppliedPosition at) {
+    long stampMillis = at.stampMillis();
     long messageMillis = envelope.getSendAtMillis();
-    // A copy does not wait for the time of its message, which the account can change later.
-    long earliest = recipient.getCopy() ? Math.min(messageMillis, stampMillis) : messageMillis;
+    boolean leavesAtOnce = recipient.getCopy() && at.level() < ScheduledCopies.LEVEL;
+    long earliest = leavesAtOnce ? Math.min(messageMillis, stampMillis) : messageMillis;
     long later = Math.max(earliest, recipient.getSendAtMillis());
     boolean isOpen = recipient.getEnded() == 0;
     long sendAtMillis = isOpen && later > stampMillis ? later : 0;

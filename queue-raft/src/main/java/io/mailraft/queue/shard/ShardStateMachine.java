@@ -54,10 +54,12 @@ import io.mailraft.runtime.flow.Flow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -397,14 +399,7 @@ final class ShardStateMachine implements ReplicatedState {
             : new ApplyResult.Refused(at.index(), "no timeline of delivery " + delivery);
       }
       case OPERATION -> apply(record.getOperation(), at, batch);
-      case RESCHEDULE -> {
-        RescheduleDeliveries reschedule = record.getReschedule();
-        int changed = 0;
-        for (DeliveryRef ref : reschedule.getDeliveriesList()) {
-          changed += deliveries.reschedule(idOf(ref), reschedule, at.stampMillis(), batch) ? 1 : 0;
-        }
-        yield new ApplyResult.Accepted(at.index(), changed);
-      }
+      case RESCHEDULE -> reschedule(record.getReschedule(), at, batch);
       case REROUTE -> {
         int moved = 0;
         for (DeliveryRef ref : record.getReroute().getDeliveriesList()) {
@@ -665,6 +660,42 @@ final class ShardStateMachine implements ReplicatedState {
     }
     StoredMessage message = messages.deliveryEnded(delivery, row, kind, at.stampMillis(), batch);
     counts.add(message, row, event, batch);
+    if (end == DeliveryState.END_CANCELLED
+        && message.getCopies() > 0
+        && !row.getCopy()
+        && at.level() >= ScheduledCopies.LEVEL) {
+      cancelCopies(delivery.message(), at, batch);
+    }
+  }
+
+  private void cancelCopies(MessageId id, AppliedPosition at, Batch batch) {
+    for (DeliveryId copy : ScheduledCopies.toCancel(id, batch)) {
+      if (deliveries.removeCancelled(copy, batch)) {
+        StoredEvent.Builder event = StoredEvent.newBuilder().setReply("cancelled with its message");
+        end(copy, DeliveryState.END_CANCELLED, event, Optional.empty(), at, 0, batch);
+      }
+    }
+  }
+
+  private ApplyResult reschedule(RescheduleDeliveries change, AppliedPosition at, Batch batch) {
+    int changed = 0;
+    Set<MessageId> followed = new LinkedHashSet<>();
+    for (DeliveryRef ref : change.getDeliveriesList()) {
+      DeliveryId delivery = idOf(ref);
+      if (deliveries.reschedule(delivery, change, at.stampMillis(), batch)) {
+        changed++;
+        if (at.level() >= ScheduledCopies.LEVEL
+            && !DeliveryTable.find(delivery, batch).orElseThrow().getCopy()) {
+          followed.add(delivery.message());
+        }
+      }
+    }
+    for (MessageId id : followed) {
+      for (DeliveryId copy : ScheduledCopies.toReschedule(id, change.getSendAtMillis(), batch)) {
+        deliveries.reschedule(copy, change, at.stampMillis(), batch);
+      }
+    }
+    return new ApplyResult.Accepted(at.index(), changed);
   }
 
   private ApplyResult returnClaims(ReturnClaims record, AppliedPosition at, Batch batch) {
