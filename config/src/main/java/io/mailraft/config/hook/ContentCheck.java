@@ -17,7 +17,8 @@ import java.util.Map;
  * @param listeners names of listeners
  * @param zones zones, of which a recipient must have one
  * @param accounts accounts in lower case
- * @param bytesMax size in bytes above which messages are not checked
+ * @param bytesMax size in bytes of the largest message that is checked
+ * @param skipsLarger whether larger messages pass unchecked; otherwise they are refused
  * @param dryRun whether the result is only logged
  * @param limits limits of the calls
  */
@@ -29,6 +30,7 @@ public record ContentCheck(
     List<String> zones,
     List<String> accounts,
     long bytesMax,
+    boolean skipsLarger,
     boolean dryRun,
     HookLimits limits) {
 

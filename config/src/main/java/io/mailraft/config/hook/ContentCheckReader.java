@@ -118,6 +118,7 @@ final class ContentCheckReader {
             section.selection("zones", FILTER_MAX, text -> WebhookReader.zone(text, zones)),
             section.selection("accounts", FILTER_MAX, WebhookReader::account),
             section.size("skipAboveBytes", BYTES_MAX, 1 << 10, 1L << 40),
+            section.has("skipAboveBytes"),
             section.flag("dryRun", false),
             limits);
     section.end();

@@ -187,7 +187,13 @@ class ContentCheckTest {
   }
 
   @Test
-  void a_large_message_is_not_checked() throws Exception {
+  void a_message_that_is_too_large_for_a_check_is_refused() throws Exception {
+    assertThat(mail.send(node.smtp(), ("x".repeat(510) + "\r\n").repeat(103_000)))
+        .startsWith("552 5.3.4 Message is too large for the content check");
+  }
+
+  @Test
+  void a_check_with_a_size_limit_skips_a_larger_message() throws Exception {
     assertThat(mail.send(node.smtp(), "0123456789abcd\r\n".repeat(70_000), "X-Do: reject"))
         .startsWith("250 ");
     assertThat(mail.received().bytes()).isGreaterThan(1 << 20);

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /** Import of milters as content checks. */
 final class PostfixMilters {
-  /** Default of {@code skipAboveBytes}, above which messages pass without the check. */
+  /** Size above which a check without {@code skipAboveBytes} refuses messages. */
   private static final long CHECKED_BYTES = 50L << 20;
 
   private final PostfixSettings postfix;

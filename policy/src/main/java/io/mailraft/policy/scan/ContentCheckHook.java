@@ -68,7 +68,13 @@ final class ContentCheckHook implements ContentHook, AutoCloseable {
       throws IOException, InterruptedException {
     if (content.bodyBytes() > check.bytesMax()) {
       tooLarge.increment();
-      return Decision.CONTINUE;
+      return check.skipsLarger() || check.dryRun()
+          ? Decision.CONTINUE
+          : Decision.refuse(
+              552,
+              "5.3.4",
+              "Message is too large for the content check; the limit is %d bytes"
+                  .formatted(check.bytesMax()));
     }
     MessageEdits edits = new MessageEdits(message, content);
     ScanResult scan = scanner.scan(message, content, edits);
