@@ -25,7 +25,7 @@ public record SelfServiceLimits(
     List<Cidr> allowedNetworks) {
   /** Limits of a document without the section. */
   public static final SelfServiceLimits DEFAULT =
-      new SelfServiceLimits(10, 0, 5, 1_000, Duration.ofDays(1), List.of());
+      new SelfServiceLimits(10, 0, 5, 1_000, Duration.ofDays(7), List.of());
 
   public SelfServiceLimits {
     allowedNetworks = List.copyOf(allowedNetworks);
