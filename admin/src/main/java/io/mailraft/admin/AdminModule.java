@@ -222,7 +222,7 @@ public final class AdminModule {
             backups,
             new SuppressionService(policy.suppressionList(), policy.suppressionAccounts()),
             traffic,
-            new StatisticsService(queue),
+            new StatisticsService(queue, security.feedbackIds()),
             new WarmUpService(queue.warmUps()),
             new WebhookService(webhooks, queue, context.clock()),
             new AccountService(

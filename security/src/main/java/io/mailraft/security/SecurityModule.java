@@ -14,9 +14,11 @@ import io.mailraft.security.domain.DkimTasks;
 import io.mailraft.security.domain.DomainStore;
 import io.mailraft.security.domain.DomainVerifier;
 import io.mailraft.security.domain.Domains;
+import io.mailraft.security.domain.FeedbackIds;
 import io.mailraft.security.domain.MissingRecords;
 import io.mailraft.security.domain.ProvidedKeys;
 import io.mailraft.security.join.NodeJoins;
+import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretCheck;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -36,6 +38,7 @@ public final class SecurityModule {
   private final SecretStore secrets;
   private final Domains domains;
   private final ProvidedKeys providedKeys;
+  private final FeedbackIds feedbackIds;
   private final NodeJoins joins;
   private final AcmeFollower acme;
 
@@ -62,6 +65,7 @@ public final class SecurityModule {
         new Domains(
             store, new DkimKeys(secretsKey, agreement, store, clock), queue::settings, clock);
     this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue.entries(), clock);
+    this.feedbackIds = new FeedbackIds(queue::settings, secrets);
     this.acme =
         new AcmeFollower(
             queue,
@@ -83,7 +87,7 @@ public final class SecurityModule {
   public DkimKeySelector createKeySelector(
       Predicate<Claim> isForwarded, Predicate<String> hasAnyDomain) {
     return new DkimKeySelector(
-        domains, providedKeys, queue::settings, isForwarded, hasAnyDomain, node);
+        domains, providedKeys, feedbackIds, queue::settings, isForwarded, hasAnyDomain, node);
   }
 
   /**
@@ -97,6 +101,9 @@ public final class SecurityModule {
     DkimTasks dkim =
         new DkimTasks(domains, providedKeys, agreement, queue.entries(), verifier, directory);
     dkim.start(tasks);
+    feedbackIds.refresh();
+    queue.changes().addDerivedState(feedbackIds::refresh);
+    tasks.every("feedback-id-key", GeneratedKey.REFRESH_INTERVAL, feedbackIds::refresh);
     checks.add("key-files", dkim::check);
     checks.add("dns-records", new MissingRecords(domains.store())::check);
     SecretCheck used = new SecretCheck(secrets);
@@ -123,6 +130,11 @@ public final class SecurityModule {
   /** Returns the DKIM keys that applications provide for single messages. */
   public ProvidedKeys providedKeys() {
     return providedKeys;
+  }
+
+  /** Returns the values of the field Feedback-ID. */
+  public FeedbackIds feedbackIds() {
+    return feedbackIds;
   }
 
   /** Returns the certificate that the cluster orders. */

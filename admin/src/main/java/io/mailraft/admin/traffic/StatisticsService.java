@@ -25,6 +25,7 @@ import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.runtime.task.Turn;
+import io.mailraft.security.domain.FeedbackIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,10 +53,12 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
   private static final Duration REPLIES_TIME = Duration.ofSeconds(2);
 
   private final QueueAdministration queue;
+  private final FeedbackIds feedbackIds;
   private final NodeQuestions nodes;
   private final Semaphore queries = new Semaphore(QUERIES_MAX, true);
 
-  public StatisticsService(QueueAdministration queue) {
+  public StatisticsService(QueueAdministration queue, FeedbackIds feedbackIds) {
+    this.feedbackIds = feedbackIds;
     this.queue = queue;
     this.nodes = new NodeQuestions(queue);
   }
@@ -87,7 +90,14 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
   }
 
   private GetStatisticsResponse read(GetStatisticsRequest request) throws InterruptedException {
-    return query(meter -> queue.statistics(request, OwnerFilter.ALL, meter));
+    return query(meter -> {
+      Function<GetStatisticsRequest, GetStatisticsResponse> read =
+          each -> queue.statistics(each, OwnerFilter.ALL, meter);
+      return read.apply(
+          request.getFeedbackId().isEmpty()
+              ? request
+              : new FeedbackIdSearch(feedbackIds, queue.accounts(), read).resolve(request));
+    });
   }
 
   /** Runs a long read, which leaves the cores to other work in between. */

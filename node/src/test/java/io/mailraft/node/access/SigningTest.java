@@ -7,7 +7,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.api.admin.GetStatisticsRequest;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.StatisticsGrpc;
+import io.mailraft.api.admin.StatisticsRow;
+import io.mailraft.api.client.AdminException;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.mail.header.HeaderFields;
@@ -151,9 +155,47 @@ class SigningTest {
             "tagged",
             "a@tagged.example",
             "From: a@tagged.example\r\nFeedback-ID: forged\r\nX-Mailraft-Tag: Spring: 20%");
-    assertThat(
-            HeaderFields.parse(node.inbox().awaitWith(id(reply)).content()).values("Feedback-ID"))
-        .containsExactly("%1$s.spring--20-:%1$s:relayproviderex".formatted(account));
+    String value = feedbackId(reply);
+    assertThat(value).matches("%1$s\\.[0-9a-f]{12}:%1$s:relayproviderex".formatted(account));
+    String header = "From: a@tagged.example\r\nX-Mailraft-Tag: ";
+    assertThat(feedbackId(send("tagged", "a@tagged.example", header + "SPRING: 20%")))
+        .isEqualTo(value);
+    assertThat(feedbackId(send("tagged", "a@tagged.example", header + "Spring: 30%")))
+        .isNotEqualTo(value);
+    // Otherwise a customer could guess the tags of others.
+    String ofTag = value.substring(0, value.indexOf(':'));
+    assertThat(feedbackId(send("", "a@tagged.example", header + "Spring: 20%")))
+        .startsWith("none.")
+        .doesNotContain(ofTag.substring(account.length()));
+    Await.until(
+        TIMEOUT,
+        "the counts",
+        () -> names(GetStatisticsRequest.newBuilder().setBy("tag")).contains("spring: 20%"));
+    assertThat(names(GetStatisticsRequest.newBuilder().setFeedbackId(ofTag)))
+        .containsExactly("spring: 20%");
+    assertThat(names(GetStatisticsRequest.newBuilder().setFeedbackId(account)))
+        .containsExactly("tagged");
+  }
+
+  private List<String> names(GetStatisticsRequest.Builder request) {
+    try {
+      return node
+          .admin()
+          .call(StatisticsGrpc.getGetStatisticsMethod(), request.build(), TIMEOUT)
+          .getRowsList()
+          .stream()
+          .map(StatisticsRow::getName)
+          .toList();
+    } catch (AdminException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  private String feedbackId(Reply reply) throws Exception {
+    List<String> values =
+        HeaderFields.parse(node.inbox().awaitWith(id(reply)).content()).values("Feedback-ID");
+    assertThat(values).hasSize(1);
+    return values.getFirst();
   }
 
   @Test

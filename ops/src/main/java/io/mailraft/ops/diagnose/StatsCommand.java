@@ -79,6 +79,12 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
   @Option(names = "--tag", paramLabel = "TAG", description = "Only this tag.")
   private String tag = "";
 
+  @Option(
+      names = "--feedback-id",
+      paramLabel = "ID",
+      description = "Show the tag or the account of an identifier from Gmail's Postmaster Tools.")
+  private String feedbackId = "";
+
   @Option(names = "--zone", paramLabel = "ZONE", description = "Only this zone.")
   private String zone = "";
 
@@ -99,6 +105,9 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
     if (csv && json()) {
       throw invalid("--csv and --output json exclude each other");
     }
+    if (csv && !feedbackId.isEmpty()) {
+      throw invalid("--csv and --feedback-id exclude each other");
+    }
     if (!by.isEmpty() && !PROPERTIES.contains(by)) {
       throw invalid("--by: '" + by + "' is not one of " + String.join(", ", PROPERTIES));
     }
@@ -113,6 +122,7 @@ public final class StatsCommand extends AdminCommand implements Callable<Integer
             .setAccount(account)
             .setSenderDomain(domain)
             .setTag(tag)
+            .setFeedbackId(feedbackId)
             .setZone(zone)
             .setSource(source)
             .build();

@@ -34,6 +34,7 @@ public final class DkimKeySelector implements SigningKeySelector {
   private final DomainStore domains;
   private final DkimKeys keys;
   private final ProvidedKeys provided;
+  private final FeedbackIds feedbackIds;
   private final CurrentSettings document;
   private final Predicate<Claim> isForwarded;
   private final Predicate<String> hasAnyDomain;
@@ -54,6 +55,7 @@ public final class DkimKeySelector implements SigningKeySelector {
   public DkimKeySelector(
       Domains domains,
       ProvidedKeys provided,
+      FeedbackIds feedbackIds,
       CurrentSettings document,
       Predicate<Claim> isForwarded,
       Predicate<String> hasAnyDomain,
@@ -61,6 +63,7 @@ public final class DkimKeySelector implements SigningKeySelector {
     this.domains = domains.store();
     this.keys = domains.keys();
     this.provided = provided;
+    this.feedbackIds = feedbackIds;
     this.document = document;
     this.isForwarded = isForwarded;
     this.hasAnyDomain = hasAnyDomain;
@@ -173,7 +176,7 @@ public final class DkimKeySelector implements SigningKeySelector {
           "",
           provider
               .filter(name -> selected.stream().anyMatch(key -> key.domain().equals(name)))
-              .map(name -> FeedbackId.of(claim.message().tag(), account(claim), name))
+              .map(name -> feedbackIds.of(claim.message().tag(), account(claim), name))
               .orElse(""));
     }
     return new Selection(

@@ -103,7 +103,13 @@ class DkimKeysTest {
     provided = new ProvidedKeys(key, agreement, queue.entries(), clock);
     selector =
         new DkimKeySelector(
-            keys, provided, provider("provider.example"), _ -> false, _ -> false, "n1");
+            keys,
+            provided,
+            new FeedbackIds(Optional::empty, secrets),
+            provider("provider.example"),
+            _ -> false,
+            _ -> false,
+            "n1");
     DnsResolver resolver =
         new DnsResolver(
             new DnsConfig(List.of(new HostPort("127.0.0.1", dns.port())), Duration.ofSeconds(5)),
@@ -329,7 +335,13 @@ class DkimKeysTest {
     ContentConverter converter =
         new SigningContentConverter(
             new DkimKeySelector(
-                keys, provided, provider("relay.example"), _ -> false, _ -> false, "n1"),
+                keys,
+                provided,
+                new FeedbackIds(Optional::empty, secrets),
+                provider("relay.example"),
+                _ -> false,
+                _ -> false,
+                "n1"),
             ContentWork.UNRECORDED,
             InstantSource.system(),
             new SimpleMeterRegistry());
@@ -430,7 +442,13 @@ class DkimKeysTest {
     SecretsKey other = SecretsKey.open(directory.resolve("other.key"));
     DkimKeySelector elsewhere =
         new DkimKeySelector(
-            domains(other), provided, Optional::empty, _ -> false, _ -> false, "n1");
+            domains(other),
+            provided,
+            new FeedbackIds(Optional::empty, secrets),
+            Optional::empty,
+            _ -> false,
+            _ -> false,
+            "n1");
     assertThatThrownBy(() -> select(elsewhere, "From: a@unreadable.example\r\n", List.of()))
         .isInstanceOfSatisfying(
             UnsendableContentException.class,
