@@ -136,9 +136,13 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
       throw new IllegalArgumentException(
           "the domains of an existing account are changed with the domain; see \"mailraft domain set --help\"");
     }
+    String zoneBefore = exists ? accounts.get(name).getOwnZone() : "";
     AccountInfo account =
         accounts.set(request.getAccount(), request.getPassword(), request.getCreate());
     List<String> notices = new ArrayList<>();
+    if (exists && !account.getOwnZone().isEmpty() && !account.getOwnZone().equals(zoneBefore)) {
+      notices.add(moveMail(account));
+    }
     for (String each : exists ? List.<String>of() : named) {
       Set<String> before = views.senders(each);
       Domain domain = domains.addOwner(each, account.getId());
@@ -209,9 +213,11 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         observer,
         () -> {
           String name = request.getName();
-          String id = accounts.get(name).getId();
-          // The domains go first, because the call can be repeated only while the account exists.
-          List<Domain> owned = domains.removeAccount(id);
+          AccountInfo account = accounts.get(name);
+          // The account goes last, because the call can be repeated only while it exists.
+          accounts.expire(name);
+          holdMail(account);
+          List<Domain> owned = domains.removeAccount(account.getId());
           accounts.remove(name);
           RemoveAccountResponse.Builder response = RemoveAccountResponse.newBuilder();
           owned.forEach(domain -> response.addNotices(removalNotice(domain)));
@@ -225,7 +231,13 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
                           .formatted(endpoint, name));
                 }
               });
-          return response.addNotices(holdMail(id)).build();
+          return response
+              .addNotices(
+                  "Its open mail, if any, is held. If you release it, it gets no signature of the account's domains, and fails if they have a new owner. To delete it: "
+                      + ShellCommand.of(
+                          "mailraft message cancel --account %s --reason removed",
+                          AccountIds.exact(account.getId())))
+              .build();
         });
   }
 
@@ -241,31 +253,55 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
             + ShellCommand.of("mailraft domain remove %s", domain.name());
   }
 
-  /** Holds the open mail of a removed account, and returns a notice. */
-  private String holdMail(String id) {
-    String exact = AccountIds.exact(id);
-
-    // Other nodes accept its mail until they know of the removal.
+  /**
+   * Starts an operation for all open mail of an account, after all nodes know of its last change.
+   */
+  private void changeMail(String id, CreateOperationRequest.Builder operation)
+      throws QueueException {
     queue.changes().awaitAllNodes();
+    var _ =
+        queue
+            .selectionOperations()
+            .create(
+                operation
+                    .setSelection(Selection.newBuilder().addAccounts(AccountIds.exact(id)))
+                    .setAuthor(Caller.current().name())
+                    .setRun(true)
+                    .build());
+  }
+
+  private void holdMail(AccountInfo account) throws QueueException {
     try {
-      var _ =
-          queue
-              .selectionOperations()
-              .create(
-                  CreateOperationRequest.newBuilder()
-                      .setOperation("hold")
-                      .setSelection(Selection.newBuilder().addAccounts(exact))
-                      .setAuthor(Caller.current().name())
-                      .setReason("the account was removed")
-                      .setRun(true)
-                      .build());
-      return "Its open mail, if any, is held. If you release it, it gets no signature of the account's domains, and fails if they have a new owner. To delete it: "
-          + ShellCommand.of("mailraft message cancel --account %s --reason removed", exact);
+      changeMail(
+          account.getId(),
+          CreateOperationRequest.newBuilder()
+              .setOperation("hold")
+              .setReason("the account was removed"));
     } catch (QueueException e) {
-      return "Its open mail is not held ("
-          + e.getMessage()
-          + "), and leaves without a signature of its domains. To hold it: "
-          + ShellCommand.of("mailraft message hold --account %s --reason removed", exact);
+      throw new QueueException(
+          e.reason(),
+          "the account %s cannot log in any more, but is not removed, because its mail is not held (%s); repeat the removal"
+              .formatted(account.getName(), e.getMessage()),
+          e);
+    }
+  }
+
+  /** Moves the open mail of an account to its new own zone, and returns a notice. */
+  private String moveMail(AccountInfo account) {
+    String zone = account.getOwnZone();
+    String reason = "the account has its own zone";
+    try {
+      changeMail(
+          account.getId(),
+          CreateOperationRequest.newBuilder().setOperation("move").setZone(zone).setReason(reason));
+      return "Its open mail, if any, moves to the zone " + zone + ".";
+    } catch (QueueException e) {
+      return "Its open mail is not moved (%s). To move it: %s"
+          .formatted(
+              e.getMessage(),
+              ShellCommand.of(
+                  "mailraft message move --account %s --to %s --reason %s",
+                  account.getName(), zone, reason));
     }
   }
 

@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param others other nodes that may still get the delivery in this attempt
  * @param zoneChanges how often the delivery has changed its zone since the last attempt that kept
  *     the zone
+ * @param keepsZone whether only an operator can move the delivery, as in the own zone of an account
  * @param dsn parameters for delivery status notifications
  * @param incidents crashes and stalls during earlier attempts of the message
  * @param flow sender and priority
@@ -40,6 +41,7 @@ public record Claim(
     Optional<String> lastSource,
     OtherSources others,
     int zoneChanges,
+    boolean keepsZone,
     DsnParameters dsn,
     Incidents incidents,
     Flow flow,
@@ -86,6 +88,7 @@ public record Claim(
         lastSource,
         others,
         0,
+        false,
         DsnParameters.NONE,
         Incidents.NONE,
         Flow.DEFAULT,
@@ -112,6 +115,7 @@ public record Claim(
         source,
         others,
         zoneChanges,
+        keepsZone,
         dsn,
         incidents,
         flow,
@@ -151,7 +155,7 @@ public record Claim(
 
   /** Returns whether the delivery can continue in another zone. */
   public boolean mayChangeZone() {
-    return !isProbe() && zoneChanges < ZONE_CHANGES_MAX;
+    return !isProbe() && !keepsZone && zoneChanges < ZONE_CHANGES_MAX;
   }
 
   /** Returns whether the delivery is a blind copy for the operator. */

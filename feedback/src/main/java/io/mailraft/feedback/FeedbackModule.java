@@ -117,7 +117,7 @@ public final class FeedbackModule implements AutoCloseable {
             context.config().node().dataDir().resolve("delivery-log"),
             clock);
     Authenticator accounts = policy.access().authenticator();
-    // Notifications and forwarded reports stay out of the zones of accounts.
+    // Notifications and forwarded reports stay out of the zones of other accounts.
     this.sharedZones =
         submission ->
             context
@@ -125,7 +125,7 @@ public final class FeedbackModule implements AutoCloseable {
                 .get()
                 .route(
                     submission.ofAccount(
-                        Optional.empty(),
+                        submission.ownZone(),
                         accounts.reservations().orElse(Reservations.NONE)::isOpen));
     this.notifications =
         new NotificationSender(

@@ -367,7 +367,7 @@ public final class Queue
   /** Sets the accounts. Call before the start. */
   public void useAccounts(AccountDirectory accounts) {
     replicas.useAccounts(accounts);
-    senderActions.ignoreReplacedAccounts(accounts::isReplaced);
+    senderActions.useAccounts(accounts);
   }
 
   @Override

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * recipient always give the same result.
  *
  * <p>The rules apply in the order of {@link RoutingRule}, unless the operator moves some to the
- * front. X-Sending-Zone and the own zone of the account are always first. The first rule that
+ * front. The own zone of the account and X-Sending-Zone are always first. The first rule that
  * matches a usable zone decides. All other mail goes to {@link #DEFAULT_ZONE}. Mail for a suspended
  * zone waits there.
  */
@@ -89,16 +89,19 @@ public final class Router {
   public MessageRouter route(RoutingInput submission) {
     List<SkippedZone> skipped = new ArrayList<>();
     Optional<String> named = sendingZone(submission, skipped);
+    Optional<String> own = submission.ownZone();
+    if (own.isPresent()) {
+      named
+          .filter(zone -> !zone.equals(own.get()))
+          .ifPresent(zone ->
+              skipped.add(new SkippedZone(zone, RoutingRule.SENDING_ZONE, Reason.OWN_ZONE)));
+      ZoneDecision decision = new ZoneDecision(own.get(), RoutingRule.OWN_ZONE, "", skipped);
+      return (address, domain) -> decision;
+    }
     if (named.isPresent()) {
       ZoneDecision decision = new ZoneDecision(named.get(), RoutingRule.SENDING_ZONE, "", skipped);
       return (address, domain) -> decision;
     }
-    Optional<String> own = submission.ownZone();
-    if (own.filter(zones::contains).isPresent()) {
-      ZoneDecision decision = new ZoneDecision(own.get(), RoutingRule.OWN_ZONE, "", skipped);
-      return (address, domain) -> decision;
-    }
-    own.ifPresent(zone -> skipped.add(new SkippedZone(zone, RoutingRule.OWN_ZONE, Reason.UNKNOWN)));
     return new ByRules(submission, skipped);
   }
 

@@ -2,10 +2,10 @@ package io.mailraft.router;
 
 /** Rules that select a zone, in their default order. */
 public enum RoutingRule {
-  /** The X-Sending-Zone header names a zone. */
-  SENDING_ZONE("X-Sending-Zone"),
   /** The account of the message has its own zone. */
   OWN_ZONE("own zone of the account"),
+  /** The X-Sending-Zone header names a zone. */
+  SENDING_ZONE("X-Sending-Zone"),
 
   /** A header has a value that a zone lists. */
   ROUTING_HEADERS("routingHeaders"),

@@ -14,7 +14,9 @@ public record SkippedZone(String zone, RoutingRule rule, Reason reason) {
     /** No zone has this name, or the zone belongs to other accounts. */
     UNKNOWN("unknown"),
     /** X-Sending-Zone is not evaluated for messages from this client. */
-    NOT_TRUSTED("not trusted");
+    NOT_TRUSTED("not trusted"),
+    /** Nothing takes mail out of the own zone of its account. */
+    OWN_ZONE("the account has its own zone");
 
     private final String text;
 

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * The zone of one recipient and the rule that selected it.
  *
- * @param zone name of an existing zone
+ * @param zone name of the zone; it exists, unless it is the own zone of an account
  * @param rule the rule that matched
  * @param match matching entry of the zone's settings, such as {@code *.example.com}; empty if the
  *     zone was selected by name or by default

@@ -61,6 +61,7 @@ final class RouterFuzzTest {
         .allSatisfy(skipped -> {
           assertThat(skipped.rule()).isLessThanOrEqualTo(decision.rule());
           switch (skipped.reason()) {
+            case OWN_ZONE -> throw new AssertionError("the message has no account");
             case UNKNOWN -> assertThat(zones).doesNotContainKey(skipped.zone());
             case NOT_TRUSTED -> assertThat(routed.trusted()).isFalse();
           }

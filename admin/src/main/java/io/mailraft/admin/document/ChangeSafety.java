@@ -93,7 +93,7 @@ final class ChangeSafety {
             .forEach(zone -> users.put(zone, account.name())));
     return users.keySet().stream()
         .map(zone ->
-            "the document has no zone %s, so the mail of these accounts uses other zones or is refused: %s; change them with mailraft account set"
+            "the document has no zone %s, so the mail of these accounts waits or is refused: %s; change them with mailraft account set"
                 .formatted(zone, named(List.copyOf(users.get(zone)))))
         .toList();
   }

@@ -282,10 +282,19 @@ public final class DocumentRpcs {
     }
   }
 
-  /** Moves held mail at once, so that lists and filters do not show removed zones. */
+  /**
+   * Moves held mail at once, so that lists and filters do not show removed zones. Own zones of
+   * accounts keep theirs.
+   */
   private void moveHeldMail(Map<String, String> reroutes, String author) {
     Map<String, DeliveryCounts> counts = openDeliveries.get();
+    Set<String> own =
+        accounts
+            .get()
+            .flatMap(account -> account.limits().policy().ownZone().stream())
+            .collect(Collectors.toSet());
     reroutes.keySet().stream()
+        .filter(zone -> !own.contains(zone))
         .filter(zone -> counts.getOrDefault(zone, DeliveryCounts.ZERO).held() > 0)
         .collect(Collectors.groupingBy(reroutes::get))
         .forEach((target, removed) -> heldMail.move(removed, target, author));

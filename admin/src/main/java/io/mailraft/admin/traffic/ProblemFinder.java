@@ -598,12 +598,11 @@ final class ProblemFinder {
         .forEach(problems::add);
   }
 
-  /** Returns a problem if neither a source of the zone nor another zone takes the mail today. */
+  /** Returns a problem if no source of the zone takes its waiting mail today. */
   private Optional<Problem> warmUpUsedUp(
       ClusterDocumentSettings settings, String zone, String receiver) {
     ZonePool pool = Objects.requireNonNull(settings.zones().get(zone)).pool();
     if (pool.sources().isEmpty()
-        || pool.overflow().isPresent()
         || !pool.sources().stream()
             .allMatch(source -> isUsedUp(new WarmUpKey(source.id(), receiver)))) {
       return Optional.empty();
@@ -615,7 +614,11 @@ final class ProblemFinder {
                 "Mail of zone %s to %s waits for a warm-up"
                     .formatted(zone, receiver.equals(WarmUp.OTHER) ? "small receivers" : receiver),
                 "no source of the pool has sends left today (UTC)",
-                "add a warm source to the pool, or set warmup.overflow; \"mailraft warmup list\" shows the limits")
+                "add a warm source to the pool, or "
+                    + (pool.overflow().isPresent()
+                        ? "move the mail, because the overflow takes none from an account's own zone"
+                        : "set warmup.overflow")
+                    + "; \"mailraft warmup list\" shows the limits")
             .setZone(zone)
             .build());
   }

@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Connections of one zone and what they do next. Guarded by the zone's lock.
@@ -265,13 +266,13 @@ final class ZoneConnections {
       return;
     }
     String next = byAction.or(() -> overflow).orElseThrow();
-    for (ActiveClaim claim : site.drain()) {
-      if (exhausted && sites.affinity().otherNodeMayTry(claim.claim())) {
+    Predicate<ActiveClaim> isForOtherNode =
+        waiting -> exhausted && sites.affinity().otherNodeMayTry(waiting.claim());
+    for (ActiveClaim claim : site.takeIf(isForOtherNode.or(each -> each.claim().mayChangeZone()))) {
+      if (isForOtherNode.test(claim)) {
         outcomes.unfit(claim);
-      } else if (claim.claim().mayChangeZone()) {
-        outcomes.toZone(claim, next, exhausted ? OVERFLOW : ZONE_CHANGED);
       } else {
-        sites.add(site, claim, nowNanos);
+        outcomes.toZone(claim, next, exhausted ? OVERFLOW : ZONE_CHANGED);
       }
     }
   }

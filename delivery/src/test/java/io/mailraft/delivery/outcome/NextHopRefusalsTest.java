@@ -79,6 +79,7 @@ final class NextHopRefusalsTest {
         Optional.empty(),
         Claim.OtherSources.ALL,
         0,
+        false,
         DsnParameters.NONE,
         Claim.Incidents.NONE,
         Flow.DEFAULT,

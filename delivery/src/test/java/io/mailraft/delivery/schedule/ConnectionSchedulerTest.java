@@ -102,6 +102,7 @@ final class ConnectionSchedulerTest implements Site.Listener {
             Optional.empty(),
             Claim.OtherSources.NONE,
             0,
+            false,
             DsnParameters.NONE,
             new Claim.Incidents(0, 0, false),
             flow,

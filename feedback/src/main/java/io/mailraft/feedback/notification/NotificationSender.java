@@ -242,6 +242,13 @@ public final class NotificationSender implements AutoCloseable {
     NotificationKind kind = notification.ref().getKind();
     NotificationIdentity identity =
         NotificationIdentity.of(document.notifications(), config.smtp().getFirst());
+    Optional<String> ownZone =
+        notifications
+            .delivery(notification, notification.seqs().getFirst())
+            .flatMap(row ->
+                queue
+                    .accounts()
+                    .zoneOfReports(MessageOwner.of(envelope).orElse(""), row.getZone()));
     SubmissionContext context =
         new SubmissionContext(
             LISTENER,
@@ -252,7 +259,7 @@ public final class NotificationSender implements AutoCloseable {
                 config.node().id(),
                 new NotificationUploads(
                     notifications, notification, unsignedReason(notification, envelope, identity)),
-                zones,
+                input -> zones.route(input.ofAccount(ownZone, input.open())),
                 clock,
                 heap));
 

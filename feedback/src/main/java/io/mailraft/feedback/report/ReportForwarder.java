@@ -115,7 +115,7 @@ final class ReportForwarder {
     Relation relation =
         mail.bytes() > ReportSubmission.BEGINNING_BYTES_MAX ? Relation.OTHER : about;
     requireSpace(relation);
-    Recipient recipient = recipient(target.address());
+    Recipient recipient = recipient(target);
     Envelope envelope =
         mail.envelope().toBuilder()
             .setUser(target.owner())
@@ -172,14 +172,17 @@ final class ReportForwarder {
     }
   }
 
-  private Recipient recipient(String address) throws QueueException {
+  private Recipient recipient(Target target) throws QueueException {
+    String address = target.address();
     String domain =
         MailDomain.ofAddress(address)
             .orElseThrow(
                 () -> new QueueException(Reason.INVALID, "cannot forward a report to " + address));
     String zone =
         router // By the recipient, and not by headers that strangers have written.
-            .route(new RoutingInput(RoutingHeaders.NONE, "", Optional.empty(), false))
+            .route(
+                new RoutingInput(RoutingHeaders.NONE, "", Optional.empty(), false)
+                    .ofAccount(queue.accounts().ownZone().apply(target.owner()), _ -> true))
             .decide(address, domain)
             .zone();
     return Recipient.newBuilder()

@@ -11,9 +11,7 @@ import io.mailraft.policy.hook.HookMessage;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.router.MessageRouter;
 import io.mailraft.router.RoutingHeaders;
-import io.mailraft.router.RoutingInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -61,12 +59,10 @@ final class MessageInspection implements AutoCloseable {
       ClientInfo client,
       ClientEnvelope mail,
       HookDecision decision)
-      throws HookException {
-
+      throws HookException, QueueException {
     String sender = decision.sender().orElse(mail.sender());
-    RoutingInput input = decision.submission(routed, sender, client.origin(), client.trusted());
     // Once for all recipients, because it reads the header section.
-    MessageRouter router = context.zones().route(input);
+    RecipientRoutes routes = new RecipientRoutes(context, client, routed, sender, decision);
     HookMessage inspected =
         hooks.headers(
             new HookMessage(
@@ -76,7 +72,7 @@ final class MessageInspection implements AutoCloseable {
                 mail.recipients(),
                 context.limits().maxRecipients() + HookMessage.ADDED_RECIPIENTS_MAX,
                 headers.fields(),
-                recipient -> router.decide(recipient.address(), recipient.domain()).zone(),
+                routes::zoneOf,
                 decision));
     readers = hooks.contentReaders(inspected);
     message = Optional.of(inspected);

@@ -39,7 +39,7 @@ final class RecipientRoutes {
   /**
    * @param sender reverse path without brackets
    * @param decision decision of hooks about the whole message
-   * @throws QueueException if the node has not read the accounts yet
+   * @throws QueueException if the node has not read the accounts yet, or the own zone is missing
    */
   RecipientRoutes(
       SubmissionContext context,
@@ -49,6 +49,7 @@ final class RecipientRoutes {
       HookDecision decision)
       throws QueueException {
     this.openZones = client.rights().openZones();
+    checkOwnZone(client.rights());
     this.context = context;
     this.client = client;
     this.headers = headers;
@@ -58,8 +59,23 @@ final class RecipientRoutes {
     this.router = context.zones().route(input);
   }
 
+  /** No other zone takes the place of an own zone that a forced change has removed. */
+  private static void checkOwnZone(SenderRights rights) throws QueueException {
+    Optional<String> own = rights.limits().policy().ownZone();
+    if (own.isPresent()
+        && rights
+            .reserved()
+            .get()
+            .filter(now -> now.document().zones().containsKey(own.get()))
+            .isEmpty()) {
+      throw new QueueException(
+          QueueException.Reason.BUSY,
+          "the own zone " + own.get() + " of the account does not exist; ask the operator");
+    }
+  }
+
   private RoutingInput input(HookDecision by) {
-    // Hooks belong to the operator, and can choose any zone.
+    // Hooks belong to the operator, and can choose any zone, unless the account has its own.
     return by.submission(headers, sender, client.origin(), client.trusted())
         .ofAccount(
             client.rights().limits().policy().ownZone(),
@@ -71,6 +87,11 @@ final class RecipientRoutes {
   /** Returns the properties of the message for routing. */
   RoutingInput input() {
     return input;
+  }
+
+  /** Returns the zone of a recipient by the rules and the decision about the whole message. */
+  String zoneOf(RecipientAddress address) {
+    return router.decide(address.address(), address.domain()).zone();
   }
 
   /** Returns the zones that were named for the message, but not used. */

@@ -81,6 +81,7 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
               greylistedFrom(delivery.delivery()),
               others(delivery.others()),
               delivery.delivery().getZoneChanges(),
+              queue.accounts().keepsZone(flow.sender().submitter(), delivery.delivery().getZone()),
               dsn(delivery),
               incidents(delivery),
               flow,

@@ -78,7 +78,7 @@ final class AccountOptions {
       names = "--own-zone",
       paramLabel = "ZONE",
       description =
-          "Zone of all its mail. The zone is then reserved for the accounts that have it. '' lets the routing rules decide (default).")
+          "Zone of all its mail and its notifications, which no rule changes. The zone is then reserved for the accounts that have it. '' lets the routing rules decide (default).")
   private Optional<String> ownZone = Optional.empty();
 
   @Option(

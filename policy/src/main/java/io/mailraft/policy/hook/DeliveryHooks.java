@@ -136,7 +136,7 @@ public final class DeliveryHooks implements OutcomeSink {
         }
         case Decision.Defer(Duration delay) -> defer(claim, "451 4.7.1 Deferred " + by, delay);
         case Decision.ChangeZone(String zone) -> {
-          if (zone.equals(claim.zone()) || !isZone.test(zone)) {
+          if (zone.equals(claim.zone()) || claim.keepsZone() || !isZone.test(zone)) {
             engine.accept(List.of(state.claim()));
           } else if (claim.mayChangeZone()) {
             report(

@@ -51,6 +51,45 @@ final class DeliveryHooksTest {
   }
 
   @Test
+  void a_hook_cannot_take_a_claim_out_of_the_own_zone(@TempDir Path directory) throws Exception {
+    Claim own =
+        new Claim(
+            CLAIM.messageId(),
+            1,
+            1,
+            "staging",
+            CLAIM.domain(),
+            CLAIM.recipient(),
+            CLAIM.message(),
+            0,
+            Optional.empty(),
+            CLAIM.others(),
+            0,
+            true,
+            CLAIM.dsn(),
+            CLAIM.incidents(),
+            CLAIM.flow(),
+            1,
+            Duration.ZERO,
+            "");
+    CompletableFuture<Object> result = new CompletableFuture<>();
+    new DeliveryHooks(
+            TestChain.of(
+                new Spool(directory, 0, 1 << 20),
+                new HookLimits(TIMEOUT, 1, HookLimits.OnError.DEFER),
+                (AttemptHook) _ -> new Decision.ChangeZone("default")),
+            CompletableFuture.completedFuture(null),
+            _ -> List.of(),
+            _ -> true,
+            result::complete,
+            (_, _, _) -> {},
+            new UnrecordedWork())
+        .offer(List.of(own), result::complete);
+
+    assertThat(result).succeedsWithin(TIMEOUT).isEqualTo(List.of(own));
+  }
+
+  @Test
   void a_claim_that_arrives_while_the_hooks_start_gets_their_decision(@TempDir Path directory)
       throws Exception {
     Supplier<HookChain> started =

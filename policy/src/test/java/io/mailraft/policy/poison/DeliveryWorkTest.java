@@ -60,6 +60,7 @@ class DeliveryWorkTest {
         Optional.empty(),
         Claim.OtherSources.NONE,
         0,
+        false,
         DsnParameters.NONE,
         new Claim.Incidents(0, incidents, false),
         Flow.DEFAULT,

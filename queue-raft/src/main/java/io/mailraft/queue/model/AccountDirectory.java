@@ -4,6 +4,7 @@ import io.mailraft.api.admin.Selection;
 import io.mailraft.config.quota.Quota;
 import io.mailraft.runtime.flow.AccountIds;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -13,12 +14,45 @@ import java.util.function.Function;
  *
  * @param idOfName returns the id of the account of the cluster with a name
  * @param quota returns the quota that is stored with the account with an id
+ * @param ownZone returns the own zone of the account with an id
+ * @param isRead returns whether this node has read the accounts
  */
 public record AccountDirectory(
-    Function<String, Optional<String>> idOfName, Function<String, Optional<Quota>> quota) {
+    Function<String, Optional<String>> idOfName,
+    Function<String, Optional<Quota>> quota,
+    Function<String, Optional<String>> ownZone,
+    BooleanSupplier isRead) {
   /** Directory of a cluster without accounts. */
   public static final AccountDirectory NONE =
-      new AccountDirectory(_ -> Optional.empty(), _ -> Optional.empty());
+      new AccountDirectory(
+          _ -> Optional.empty(), _ -> Optional.empty(), _ -> Optional.empty(), () -> true);
+
+  /**
+   * Returns whether only an operator can move mail of the account with an id out of a zone. This
+   * holds for its own zone, and for each zone if the account is unknown, as after its removal.
+   *
+   * @param id empty for mail without an account
+   */
+  public boolean keepsZone(String id, String zone) {
+    return !id.isEmpty() && (isUnknown(id) || ownZone.apply(id).filter(zone::equals).isPresent());
+  }
+
+  private boolean isUnknown(String id) {
+    // An id without a colon can belong to the users file or a hook, which have no own zones.
+    return !isRead.getAsBoolean()
+        || (id.indexOf(':') > 0
+            && idOfName.apply(AccountIds.name(id)).filter(id::equals).isEmpty());
+  }
+
+  /**
+   * Returns the zone for a report to the account with an id; empty if routing decides.
+   *
+   * @param id empty for mail without an account
+   * @param zone zone of the delivery that the report is about
+   */
+  public Optional<String> zoneOfReports(String id, String zone) {
+    return keepsZone(id, zone) ? Optional.of(zone) : ownZone.apply(id);
+  }
 
   /** Returns whether another account has the name of the account with this id now. */
   public boolean isReplaced(String id) {

@@ -224,6 +224,7 @@ public final class NodeReplicas implements AutoCloseable {
                 reports.unreachedZones(
                     node, document.get().orElse(ClusterDocumentSettings.NONE).zones().keySet()),
             this::weight,
+            this::accounts,
             () -> assignments.current().map(NodeAssignment::assignments),
             parentTasks);
     members = members(settings);

@@ -4,6 +4,7 @@ import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.GroupSpec;
 import io.mailraft.queue.shard.ExpirySettings;
@@ -34,6 +35,7 @@ import java.util.stream.IntStream;
  * @param number returns the number of shards, which share the space for timelines and lanes
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach
  * @param weights returns the weight of the account with an id
+ * @param accounts returns the accounts of the cluster
  * @param assignments returns the assignment of zones to nodes
  * @param tasks runs the tasks of the leaders
  */
@@ -47,6 +49,7 @@ public record ShardFactory(
     IntSupplier number,
     Function<String, Set<String>> unreachedZones,
     ToIntFunction<String> weights,
+    Supplier<AccountDirectory> accounts,
     Supplier<Optional<Assignments>> assignments,
     PeriodicTasks tasks) {
   private static final String GROUP = "shard-";
@@ -64,6 +67,7 @@ public record ShardFactory(
         () -> 1,
         node -> Set.of(),
         account -> 1,
+        () -> AccountDirectory.NONE,
         Optional::empty,
         new PeriodicTasks());
   }
@@ -97,6 +101,7 @@ public record ShardFactory(
                     / number.getAsInt(),
             unreachedZones,
             weights,
+            accounts,
             assignments,
             number),
         clock,

@@ -19,6 +19,7 @@ import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
@@ -36,6 +37,7 @@ import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -490,7 +492,7 @@ final class ShardLeader implements AutoCloseable {
   /**
    * Moves queued deliveries out of removed zones, to the zones that the cluster document names, and
    * out of unserved zones with an automatic action. Claimed, deferred and held deliveries are moved
-   * when they are queued again.
+   * when they are queued again. Mail in the own zone of its account stays.
    */
   private void reroute() throws InterruptedException {
     for (Map.Entry<String, String> reroute : control.get().document().reroutes().entrySet()) {
@@ -519,19 +521,27 @@ final class ShardLeader implements AutoCloseable {
     }
     List<DeliveryRef> batch = new ArrayList<>();
     byte[][] next = {ShardKeys.zoneFirst(from)};
+    AccountDirectory accounts = settings.accounts().get();
+    byte[] start;
     do {
       if (!continues.getAsBoolean()) {
         return;
       }
       batch.clear();
+      start = next[0];
       group
           .view()
           .scan(
               ShardKeys.READY,
-              next[0],
+              start,
               ShardKeys.zoneEnd(from),
               (key, value) -> {
-                batch.add(ref(ShardKeys.lastDelivery(key), ShardKeys.readyLane(key), 0));
+                Lane lane = ShardKeys.readyLane(key);
+                if (accounts.keepsZone(lane.flow().sender().submitter(), from)) {
+                  next[0] = ShardKeys.readyEnd(lane);
+                  return false;
+                }
+                batch.add(ref(ShardKeys.lastDelivery(key), lane, 0));
                 next[0] = ShardKeys.after(key);
                 return batch.size() < REFS_MAX;
               });
@@ -546,7 +556,7 @@ final class ShardLeader implements AutoCloseable {
               .isEmpty()) {
         return;
       }
-    } while (open && batch.size() == REFS_MAX);
+    } while (open && !Arrays.equals(start, next[0]));
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.queue.control.Assignments;
+import io.mailraft.queue.model.AccountDirectory;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.function.ToIntFunction;
  * @param laneBytesMax returns the heap for the lanes with queued or claimed deliveries
  * @param unreachedZones returns the zones whose receivers the node with a name does not reach
  * @param weights returns the weight of the account with an id; must not block
+ * @param accounts returns the accounts of the cluster
  * @param assignments returns the assignment of zones to nodes; empty until this node knows it
  * @param shards returns the number of shards of the cluster
  */
@@ -37,5 +39,6 @@ public record ShardSettings(
     LongSupplier laneBytesMax,
     Function<String, Set<String>> unreachedZones,
     ToIntFunction<String> weights,
+    Supplier<AccountDirectory> accounts,
     Supplier<Optional<Assignments>> assignments,
     IntSupplier shards) {}

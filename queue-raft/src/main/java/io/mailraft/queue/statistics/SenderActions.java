@@ -18,6 +18,7 @@ import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.Suspensions;
@@ -76,7 +77,7 @@ public final class SenderActions implements KeyValueTable.Listener {
   private final InstantSource clock;
   private final LoadingCache<Long, Map<String, Long>> history;
   private final AtomicLong changes = new AtomicLong();
-  private volatile Predicate<String> isReplaced = _ -> false;
+  private volatile AccountDirectory accounts = AccountDirectory.NONE;
   private volatile InForce inForce = new InForce(-1, Map.of());
 
   /**
@@ -114,11 +115,11 @@ public final class SenderActions implements KeyValueTable.Listener {
   }
 
   /**
-   * Sets the test for ids of removed accounts whose name another account has. Suspensions refer to
-   * the name, so they would hit the new account.
+   * Sets the accounts. Removed ones whose name another account has get no action: suspensions refer
+   * to the name, so they would hit the new account.
    */
-  public void ignoreReplacedAccounts(Predicate<String> replaced) {
-    isReplaced = replaced;
+  public void useAccounts(AccountDirectory directory) {
+    accounts = directory;
   }
 
   @Override
@@ -168,8 +169,16 @@ public final class SenderActions implements KeyValueTable.Listener {
   /** Returns the action that decides the zone of the mail of the account with an id. */
   public Optional<StoredSenderAction> probation(String account) {
     return byAccount().getOrDefault(account, List.of()).stream()
-        .filter(action -> isZone(action.getZone()))
+        .filter(action -> isZone(action.getZone()) && ownZone(action).isEmpty())
         .max(Comparator.comparingLong(StoredSenderAction::getSinceMillis));
+  }
+
+  /** Returns the own zone that keeps an action from changing the zone of its account. */
+  private Optional<String> ownZone(StoredSenderAction action) {
+    return accounts
+        .ownZone()
+        .apply(action.getAccount())
+        .filter(_ -> is(action, Action.CHANGE_ZONE));
   }
 
   private static boolean is(StoredSenderAction action, Action kind) {
@@ -225,7 +234,7 @@ public final class SenderActions implements KeyValueTable.Listener {
   /** Starts, applies and ends actions. Has no effect unless this node leads the control group. */
   public void reviewIfLeading() throws QueueException {
     Optional<ClusterDocumentSettings> document = settings.get();
-    if (!entries.leading() || document.isEmpty()) {
+    if (!entries.leading() || document.isEmpty() || !accounts.isRead().getAsBoolean()) {
       return;
     }
     SenderRates rates = new SenderRates(store, history, clock.millis());
@@ -242,7 +251,7 @@ public final class SenderActions implements KeyValueTable.Listener {
         }
       });
       for (Violation violation : rates.violations(check, last)) {
-        if (!isReplaced.test(violation.account()) && room-- > 0) {
+        if (!accounts.isReplaced(violation.account()) && room-- > 0) {
           StoredSenderAction action = started(rule, violation);
           long revision =
               Optional.ofNullable(stored.get(key(action))).map(Row::revision).orElse(0L);
@@ -273,17 +282,27 @@ public final class SenderActions implements KeyValueTable.Listener {
     }
   }
 
+  /** Returns the action of a rule; an alert if the rule cannot move the account. */
   private StoredSenderAction started(SenderRule rule, Violation violation) {
     long now = clock.millis();
-    return StoredSenderAction.newBuilder()
-        .setAccount(violation.account())
-        .setTrigger(rule.when().id())
-        .setAction(rule.action().id())
-        .setZone(rule.zone().orElse(""))
-        .setReason(violation.reason())
-        .setSinceMillis(now)
-        .setUntilMillis(rule.duration().map(duration -> now + duration.toMillis()).orElse(0L))
-        .build();
+    StoredSenderAction action =
+        StoredSenderAction.newBuilder()
+            .setAccount(violation.account())
+            .setTrigger(rule.when().id())
+            .setAction(rule.action().id())
+            .setZone(rule.zone().orElse(""))
+            .setReason(violation.reason())
+            .setSinceMillis(now)
+            .setUntilMillis(rule.duration().map(duration -> now + duration.toMillis()).orElse(0L))
+            .build();
+    return ownZone(action)
+        .map(zone ->
+            action.toBuilder()
+                .setAction(Action.ALERT.id())
+                .clearZone()
+                .setReason(violation.reason() + "; its mail stays in its own zone " + zone)
+                .build())
+        .orElse(action);
   }
 
   private void advance(Row<StoredSenderAction> row, SenderRates rates) throws QueueException {
@@ -295,7 +314,9 @@ public final class SenderActions implements KeyValueTable.Listener {
         var _ = entries.write(List.of(row.deletion()));
       }
     } else if (end.isPresent()) {
-      close(action, end.get(), rates, now);
+      if (returnToOwnZone(action)) {
+        close(action, end.get(), rates, now);
+      }
     } else if (!action.getApplied() && apply(action)) {
       LOG.warn(
           "automatic action account=\"{}\" action={} reason=\"{}\"",
@@ -317,8 +338,11 @@ public final class SenderActions implements KeyValueTable.Listener {
       return Optional.of("its time is over");
     } else if (is(action, Action.CHANGE_ZONE) && !isZone(action.getZone())) {
       return Optional.of("its zone was removed");
+    } else if (ownZone(action).isPresent()) {
+      return Optional.of("the account has its own zone");
     }
-    return Optional.of("its account was removed").filter(_ -> isReplaced.test(action.getAccount()));
+    return Optional.of("its account was removed")
+        .filter(_ -> accounts.isReplaced(action.getAccount()));
   }
 
   private void close(StoredSenderAction action, String why, SenderRates rates, long now)
@@ -346,12 +370,7 @@ public final class SenderActions implements KeyValueTable.Listener {
   /** Applies an action to the mail in the queue. Returns false if too many operations are open. */
   private boolean apply(StoredSenderAction action) throws QueueException {
     String name = AccountIds.name(action.getAccount());
-    CreateOperationRequest.Builder operation =
-        CreateOperationRequest.newBuilder()
-            .setSelection(Selection.newBuilder().addAccounts(AccountIds.exact(action.getAccount())))
-            .setAuthor(Suspensions.AUTOMATIC_AUTHOR)
-            .setReason(action.getReason())
-            .setRun(true);
+    CreateOperationRequest.Builder operation = operation(action);
     if (is(action, Action.SUSPEND)) {
       var _ =
           suspensions.suspend(
@@ -367,6 +386,32 @@ public final class SenderActions implements KeyValueTable.Listener {
     } else {
       return true;
     }
+    return start(operation);
+  }
+
+  /**
+   * Moves the mail of an ended probation to the own zone, if the account has one. Returns false if
+   * too many operations are open.
+   */
+  private boolean returnToOwnZone(StoredSenderAction action) throws QueueException {
+    Optional<String> own = ownZone(action).filter(this::isZone);
+    if (own.isEmpty()) {
+      return true;
+    }
+    CreateOperationRequest.Builder move = operation(action).setOperation("move").setZone(own.get());
+    move.getSelectionBuilder().addZones(action.getZone());
+    return start(move.setReason("the account has its own zone"));
+  }
+
+  private static CreateOperationRequest.Builder operation(StoredSenderAction action) {
+    return CreateOperationRequest.newBuilder()
+        .setSelection(Selection.newBuilder().addAccounts(AccountIds.exact(action.getAccount())))
+        .setAuthor(Suspensions.AUTOMATIC_AUTHOR)
+        .setReason(action.getReason())
+        .setRun(true);
+  }
+
+  private boolean start(CreateOperationRequest.Builder operation) throws QueueException {
     // The other half is for operators.
     if (operations.open() >= SelectionOperations.OPEN_MAX / 2) {
       return false;

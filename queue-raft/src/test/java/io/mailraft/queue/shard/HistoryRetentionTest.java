@@ -21,6 +21,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RescheduleDeliveries;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.api.log.TrimHistory;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.model.RequestKey;
@@ -78,6 +79,7 @@ class HistoryRetentionTest {
             () -> Long.MAX_VALUE,
             node -> Set.of(),
             account -> 1,
+            () -> AccountDirectory.NONE,
             Optional::empty,
             () -> 1));
   }

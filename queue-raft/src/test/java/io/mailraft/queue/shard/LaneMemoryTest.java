@@ -12,6 +12,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.ClusterState;
+import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -135,6 +136,7 @@ class LaneMemoryTest {
             },
             node -> Set.of(),
             account -> 1,
+            () -> AccountDirectory.NONE,
             Optional::empty,
             () -> 1);
     ClusterState control = new ClusterState(1, Map.of(), new ClusterDocument(0, "", "", 0));

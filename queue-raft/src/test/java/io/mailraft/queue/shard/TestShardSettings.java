@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import io.mailraft.queue.model.AccountDirectory;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +27,7 @@ public final class TestShardSettings {
         () -> Long.MAX_VALUE,
         node -> Set.of(),
         _ -> 1,
+        () -> AccountDirectory.NONE,
         Optional::empty,
         () -> 1);
   }

@@ -433,6 +433,23 @@ public final class AccountStore {
   }
 
   /**
+   * Lets an account expire, so that it cannot log in or submit mail.
+   *
+   * @throws AccountException if there is no such account
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void expire(String name) throws AccountException, QueueException {
+    edit(
+        name,
+        current -> {
+          StoredAccount.Builder next = current.orElseThrow(() -> unknown(name)).toBuilder();
+          // A time that has passed on the clocks of all nodes.
+          next.getInfoBuilder().setUntilMillis(clock.instant().minusSeconds(60).toEpochMilli());
+          return next.build();
+        });
+  }
+
+  /**
    * Removes an account with its keys. Its sessions end.
    *
    * @throws AccountException if there is no such account

@@ -583,7 +583,10 @@ public final class Authenticator implements AutoCloseable {
   /** Returns the accounts of the cluster for the queue. */
   public AccountDirectory directory() {
     return new AccountDirectory(
-        name -> cluster.find(name).map(found -> found.account().id()), id -> policy(id).quota());
+        name -> cluster.find(name).map(found -> found.account().id()),
+        id -> policy(id).quota(),
+        id -> policy(id).ownZone(),
+        cluster::isReady);
   }
 
   /** Returns the id for a name; empty if no account has it, and no hook could return it. */

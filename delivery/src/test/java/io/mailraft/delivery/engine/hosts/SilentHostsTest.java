@@ -60,6 +60,7 @@ class SilentHostsTest {
         plain.lastSource(),
         plain.others(),
         0,
+        false,
         plain.dsn(),
         plain.incidents(),
         new Flow(new Sender("", "other.example"), Priority.NORMAL),

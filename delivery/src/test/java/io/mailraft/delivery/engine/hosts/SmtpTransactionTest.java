@@ -465,6 +465,7 @@ class SmtpTransactionTest {
               plain.lastSource(),
               plain.others(),
               0,
+              false,
               new DsnParameters("HDRS", "QQ314", "SUCCESS,DELAY", "rfc822;bob@to.example"),
               Claim.Incidents.NONE,
               plain.flow(),

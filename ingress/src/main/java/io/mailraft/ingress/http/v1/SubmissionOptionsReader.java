@@ -217,6 +217,10 @@ final class SubmissionOptionsReader implements ApiFieldReader {
     if (!zones.get().contains(name) || !isOpen(name)) {
       throw reader.invalid("unknown zone " + InputException.quoted(name));
     }
+    Optional<String> own = client.rights().limits().policy().ownZone();
+    if (own.isPresent() && !own.get().equals(name)) {
+      throw reader.invalid("all mail of the account uses its own zone " + own.get());
+    }
     zone = Optional.of(name);
   }
 
