@@ -9,7 +9,7 @@ node:
 
 smtp:
   listen: "127.0.0.1:2525"      # "192.0.2.11:587" needs "allow", or accounts
-  # hostname: mx1.example.com   # name in the greeting; by default the name of this machine
+  # hostname: mx1.example.com   # name in the greeting; by default that of another listener, or of this machine
   # allow: [192.0.2.0/24]       # clients that may submit mail
 
 # After "mailraft setup", conf.d/zz-setup.yaml has the public address of this listener. The address below then serves the web console.

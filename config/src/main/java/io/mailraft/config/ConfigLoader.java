@@ -115,8 +115,11 @@ public final class ConfigLoader {
               + String.join(", ", cluster.peers().keySet()));
     }
     AccessConfig access = AccessReader.access(root.section("access"));
-    List<SmtpConfig> smtp = ListenerReader.smtp(root, access.usersFile().isPresent());
-    Optional<SmtpConfig> reportListener = ListenerReader.reportListener(root);
+    DeliveryConfig delivery = DeliveryReader.delivery(root.section("delivery"));
+    List<SmtpConfig> smtp =
+        ListenerReader.smtp(root, access.usersFile().isPresent(), delivery.helo());
+    Optional<SmtpConfig> reportListener =
+        ListenerReader.reportListener(root, smtp.getFirst().hostname());
     HttpConfig http =
         ListenerReader.http(root.section("http"), access.usersFile().isPresent(), smtp);
     Optional<HttpConfig> consoleListener = ListenerReader.consoleListener(root, http);
@@ -126,7 +129,6 @@ public final class ConfigLoader {
     HostPort acmeListener = ListenerReader.acmeListener(root.section("acmeListener"));
     AdminConfig admin = ListenerReader.admin(root.section("admin"));
     DnsConfig dns = DeliveryReader.dns(root.section("dns"));
-    DeliveryConfig delivery = DeliveryReader.delivery(root.section("delivery"));
     QueueConfig queue = QueueReader.queue(root.section("queue"));
     LogConfig log = LogConfig.read(root.section("log"));
     // Before the keys of the cluster document: they are in force only at the first start.

@@ -45,12 +45,27 @@ public final class ListenerReader {
    * Reads the SMTP listeners below the key {@code smtp}: one mapping or a list of them.
    *
    * @param accounts whether a users file is set
+   * @param helo value of {@code delivery.helo}
    */
-  public static List<SmtpConfig> smtp(YamlSection root, boolean accounts) {
+  public static List<SmtpConfig> smtp(YamlSection root, boolean accounts, Optional<String> helo) {
+    List<YamlSection> sections = root.yamlSections("smtp", SMTP_LISTENERS_MAX);
+    List<Optional<String>> hostnames =
+        sections.stream().map(section -> section.value("hostname", HostNames::parse)).toList();
+    // The name of the machine is the last choice, because it is often unknown outside.
+    String publicName =
+        hostnames.stream()
+            .flatMap(Optional::stream)
+            .findFirst()
+            .or(() -> helo)
+            .orElseGet(LocalHostName::get);
     List<SmtpConfig> listeners = new ArrayList<>();
     Map<String, Integer> linesByName = new HashMap<>();
-    for (YamlSection section : root.yamlSections("smtp", SMTP_LISTENERS_MAX)) {
-      SmtpConfig listener = smtpListener(section, accounts);
+    for (YamlSection section : sections) {
+      String hostname =
+          section.has("hostname")
+              ? hostnames.get(listeners.size()).orElse(publicName)
+              : section.value("hostname", publicName, HostNames::parse);
+      SmtpConfig listener = smtpListener(section, accounts, hostname);
       Integer firstLine = linesByName.putIfAbsent(listener.name(), section.line("name"));
       if (firstLine != null) {
         section.refuse(
@@ -65,7 +80,7 @@ public final class ListenerReader {
     return listeners;
   }
 
-  private static SmtpConfig smtpListener(YamlSection section, boolean accounts) {
+  private static SmtpConfig smtpListener(YamlSection section, boolean accounts, String hostname) {
     HostPort listen =
         section.value("listen", new HostPort("127.0.0.1", 2525), ListenerReader::listen);
     List<Cidr> allow = section.list("allow", List.of(), NETWORKS_MAX, Cidr::parse);
@@ -77,7 +92,6 @@ public final class ListenerReader {
     boolean implicit = tlsSection.flag("implicit", false);
     boolean legacy = tlsSection.flag("legacy", false);
     tlsSection.end();
-    String hostname = section.value("hostname", LocalHostName.get(), HostNames::parse);
     SmtpConfig listener =
         new SmtpConfig(
             section.value("name", "feeder", ListenerReader::name),
@@ -122,16 +136,17 @@ public final class ListenerReader {
    * Reads the listener for reports, which serves everyone but accepts only mail to signed return
    * paths.
    *
+   * @param publicName default of its host name
    * @return empty if there is no such section
    */
-  public static Optional<SmtpConfig> reportListener(YamlSection root) {
+  public static Optional<SmtpConfig> reportListener(YamlSection root, String publicName) {
     YamlSection section = root.section("reportListener");
     HostPort listen =
         section.value("listen", new HostPort("127.0.0.1", 2526), ListenerReader::listen);
     YamlSection tlsSection = section.section("tls");
     Optional<ListenerCertificate> tls = AccessReader.tls(section, tlsSection);
     tlsSection.end();
-    String hostname = section.value("hostname", LocalHostName.get(), HostNames::parse);
+    String hostname = section.value("hostname", publicName, HostNames::parse);
     SmtpConfig listener =
         new SmtpConfig(
             SmtpConfig.REPORTS,

@@ -2,6 +2,7 @@ package io.mailraft.config.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.MailraftConfig;
@@ -15,6 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Asserts every default, so that none changes unnoticed. */
 final class ConfigDefaultsTest {
@@ -39,6 +42,20 @@ final class ConfigDefaultsTest {
     assertThat(cluster.tls()).isEmpty();
     assertThat(cluster.electionTimeout()).isEqualTo(Duration.ofSeconds(1));
     assertThat(cluster.leaseTerm()).isEqualTo(Duration.ofSeconds(5));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "smtp: [{ name: local }, { name: submission, listen: '127.0.0.1:587', hostname: mx1.example.com }]",
+        "delivery: { helo: mx1.example.com }"
+      })
+  void listeners_without_a_host_name_use_the_public_one(String yaml) throws ConfigException {
+    MailraftConfig named =
+        ConfigLoader.parse(yaml + "\nreportListener: { listen: '127.0.0.1:2526' }", "test");
+    assertThat(List.of(named.smtp().getFirst(), named.reportListener().orElseThrow()))
+        .extracting(SmtpConfig::hostname, SmtpConfig::postmaster)
+        .containsOnly(tuple("mx1.example.com", "postmaster@mx1.example.com"));
   }
 
   @Test

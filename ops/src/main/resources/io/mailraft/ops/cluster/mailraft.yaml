@@ -13,7 +13,7 @@ node:
 
 smtp:
   listen: "127.0.0.1:2525"
-  # hostname: mx1.example.com   # name in the greeting; by default the name of this machine
+  # hostname: mx1.example.com   # name in the greeting; by default that of another listener, or of this machine
   # allow: [192.0.2.0/24]       # clients that may submit mail; required to listen beyond this machine
 
 http:
