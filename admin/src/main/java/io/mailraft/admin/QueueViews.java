@@ -83,7 +83,13 @@ final class QueueViews {
         SummarizeQueueResponse.newBuilder()
             .setNowMillis(scans.nowMillis())
             .setCountedMillis(tally.map(QueueTally::nowMillis).orElse(0L));
-    if (!request.hasSelection() && (by == By.ZONE || by == By.DOMAIN)) {
+    boolean isExact = !request.hasSelection() && (by == By.ZONE || by == By.DOMAIN);
+    response.setIncomplete(
+        tally
+            .filter(
+                counted -> !counted.missingShards().isEmpty() || (!isExact && counted.isCut(by)))
+            .isPresent());
+    if (isExact) {
       Exact exact = by == By.ZONE ? zones(zone, state) : domains(zone, state, limit);
       exact.rows().entrySet().stream()
           .sorted(

@@ -53,6 +53,9 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -90,6 +93,7 @@ class MainTest {
   private StatisticsRow lastRow = StatisticsRow.newBuilder().setName("shop").build();
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
+  private final Queue<ListProblemsResponse> earlierProblems = new ConcurrentLinkedQueue<>();
   private StatusResponse status = READY;
   private ListProblemsResponse problems = ListProblemsResponse.getDefaultInstance();
   private SummarizeQueueResponse queue = SummarizeQueueResponse.getDefaultInstance();
@@ -184,7 +188,7 @@ class MainTest {
                   @Override
                   public void listProblems(
                       ListProblemsRequest request, StreamObserver<ListProblemsResponse> reply) {
-                    reply.onNext(problems);
+                    reply.onNext(Objects.requireNonNullElse(earlierProblems.poll(), problems));
                     reply.onCompleted();
                   }
                 })
@@ -298,6 +302,21 @@ class MainTest {
       assertThat(Main.checkOutput(status, cut, new PrintWriter(err), full)).isEqualTo(1);
     }
     assertThat(err.toString()).contains("cannot write the output");
+  }
+
+  @Test
+  void status_waits_for_the_check_of_the_queue_and_fails_if_a_node_does_not_answer() {
+    earlierProblems.add(ListProblemsResponse.newBuilder().setCounting(true).build());
+    problems =
+        ListProblemsResponse.newBuilder()
+            .addProblems(problem("standstill", "Mail stands still"))
+            .build();
+    assertThat(run("status", "--server", address())).isZero();
+    assertThat(out.toString()).contains("Mail stands still");
+
+    problems = problems.toBuilder().setIncomplete(true).addMissingNodes("n2").build();
+    assertThat(run("status", "--output", "json", "--server", address())).isEqualTo(1);
+    assertThat(out.toString()).contains("\"incomplete\": true");
   }
 
   private static Problem problem(String kind, String text) {

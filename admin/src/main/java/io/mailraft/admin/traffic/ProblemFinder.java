@@ -38,9 +38,11 @@ import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.selection.QueueTally.By;
+import io.mailraft.queue.selection.QueueTally.Refusals;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.traffic.TrafficHistory;
 import io.mailraft.queue.traffic.TrafficHistory.LastResults;
+import io.mailraft.runtime.flow.Sender;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -101,7 +103,7 @@ final class ProblemFinder {
   private static final Duration COUNT_TIMEOUT = Duration.ofMillis(100);
 
   /** Further wait if there is no recent scan, because only a scan shows some problems. */
-  private static final Duration FIRST_COUNT_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration FIRST_COUNT_TIMEOUT = Duration.ofSeconds(2);
 
   /** A node that is only busy can need more than a second. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(4);
@@ -140,26 +142,37 @@ final class ProblemFinder {
   /** Returns the problems, the most harmful ones first. */
   ListProblemsResponse find() throws InterruptedException {
     NodeQuestions.Answers answers = nodes.sites("", ANSWER_TIMEOUT);
-    Optional<QueueTally> tally = tally();
+    SearchGaps gaps = new SearchGaps();
+    Optional<QueueTally> recent = tally();
+    // A monitor that asks rarely gets the result of the scan that its last question has started.
+    Optional<QueueTally> tally = recent.or(queue.scans()::previous);
+    if (recent.isEmpty()) {
+      gaps.addRunningScan(tally, queue.scans().nowMillis());
+    }
+    recent.ifPresent(gaps::addMissingShards);
     List<Problem> problems = new ArrayList<>();
     addGroups(problems);
     addNodes(answers, problems);
     addZones(problems);
     List<SiteView> views = sites.views(answers, "", HOUR);
-    addSites(views, tally, problems);
-    tally.ifPresent(counted -> addDeferred(views, counted, problems));
-    queue.assignment().ifPresent(current -> addWarmUps(current.settings(), views, problems));
+    addSites(views, tally, problems, gaps);
+    tally.ifPresent(counted -> addDeferred(views, counted, problems, gaps));
+    queue.assignment().ifPresent(current -> addWarmUps(current.settings(), views, problems, gaps));
     tally.flatMap(PrivateNetworkProblem::find).ifPresent(problems::add);
     tally.flatMap(ProblemFinder::unsigned).ifPresent(problems::add);
     addActions(problems);
     problems.addAll(RateProblems.find(queue, clock.instant()));
-    addSenders(tally, problems);
+    addSenders(tally, problems, gaps);
     addSuspensions(tally, problems);
-    tally.ifPresent(counted -> problems.addAll(standstills.find(counted, problems)));
-    addDomains(problems);
+    tally.ifPresent(counted -> problems.addAll(standstills.find(counted, problems, gaps)));
+    addDomains(problems, gaps);
     addWebhooks(problems);
     problems.addAll(health.apply(answers));
+    problems.addAll(gaps.problems());
     return ListProblemsResponse.newBuilder()
+        .setIncomplete(!gaps.problems().isEmpty() || !answers.missing().isEmpty())
+        .setCounting(recent.isEmpty())
+        .addAllMissingNodes(answers.missing())
         .addAllProblems(
             problems.stream()
                 .sorted(
@@ -382,75 +395,99 @@ final class ProblemFinder {
    */
   private record RefusingSite(SiteView view, LastResults last, long waiting) {}
 
-  private void addSites(List<SiteView> views, Optional<QueueTally> tally, List<Problem> problems) {
+  private void addSites(
+      List<SiteView> views, Optional<QueueTally> tally, List<Problem> problems, SearchGaps gaps) {
     long recentMillis = clock.millis() - RECENT.toMillis();
-    views.stream()
-        .map(view ->
-            new RefusingSite(
-                view,
-                queue.traffic().lastResults(view.zone(), view.hosts()),
-                view.hosts().stream()
-                    .mapToLong(host -> count(tally, By.RECEIVER, view.zone(), host))
-                    .sum()))
-        .filter(site -> site.last().refused() >= REFUSED_MIN)
-        .filter(site -> !PrivateNetworkReply.matches(site.view().lastRefusal()))
-        .filter(site -> site.last().refused() > site.last().delivered())
-        .filter(site -> site.last().lastMillis() >= recentMillis || site.waiting() > 0)
-        .sorted(Comparator.comparingLong((RefusingSite site) -> site.last().refused()).reversed())
-        .limit(LISTED_MAX)
-        .forEach(site -> problems.add(refusal(site)));
+    Stream<RefusingSite> refusing =
+        views.stream()
+            .map(view ->
+                new RefusingSite(
+                    view,
+                    queue.traffic().lastResults(view.zone(), view.hosts()),
+                    view.hosts().stream()
+                        .mapToLong(host -> count(tally, By.RECEIVER, view.zone(), host))
+                        .sum()))
+            .filter(site -> site.last().refused() >= REFUSED_MIN)
+            .filter(site -> !PrivateNetworkReply.matches(site.view().lastRefusal()))
+            .filter(site -> site.last().refused() > site.last().delivered())
+            .filter(site -> site.last().lastMillis() >= recentMillis || site.waiting() > 0)
+            .sorted(
+                Comparator.comparingLong((RefusingSite site) -> site.last().refused()).reversed());
+    gaps.first(LISTED_MAX, "receivers", refusing)
+        .forEach(site -> problems.add(refusal(site, tally)));
   }
 
-  private static Problem refusal(RefusingSite site) {
+  /** Returns the deferred mail of a site that was refused with a category. */
+  private static Optional<Refusals> deferred(
+      QueueTally tally, SiteView view, ReplyCategory category) {
+    Map<String, QueueTally.Group> hosts =
+        tally.groups(By.RECEIVER, view.zone(), Optional.of(State.DEFERRED));
+    return view.hosts().stream()
+        .flatMap(host -> Stream.ofNullable(hosts.get(host)))
+        .flatMap(QueueTally.Group::deferrals)
+        .filter(some -> some.category() == category)
+        .reduce(Refusals::plus);
+  }
+
+  private static Problem refusal(RefusingSite site, Optional<QueueTally> tally) {
     SiteView view = site.view();
     LastResults last = site.last();
-    String category =
+    Optional<ReplyCategory> frequent =
         view.refusals().entrySet().stream()
             .filter(refusal -> !TrafficHistory.isIndividual(refusal.getKey()))
             .max(Map.Entry.comparingByValue())
-            .map(refusal -> ReplyCategories.name(refusal.getKey()))
-            .orElse("");
+            .map(Map.Entry::getKey);
     boolean isSilent = SmtpReply.find(view.lastRefusal()).filter(NoAnswer::isReason).isPresent();
 
-    return problem(
-            WARNING,
-            "receiver-refuses",
-            "%s %s mail of zone %s%s: %d of the last %d deliveries failed"
-                .formatted(
-                    view.name(),
-                    isSilent ? "cannot be reached for" : "refuses",
-                    view.zone(),
-                    last.source().isEmpty() ? "" : " from " + last.source(),
-                    last.refused(),
-                    last.refused() + last.delivered()),
-            category.replace('_', ' ') + ": " + view.lastRefusal(),
-            (isSilent
-                    ? "check whether the receiver is down, or a firewall blocks this cluster; "
-                    : "see the conversation with "
-                        + ShellCommand.inQuotes("mailraft trace %s", view.name())
-                        + "; ")
-                + (last.source().isEmpty()
-                    ? "keep only this mail back with "
-                        + ShellCommand.inQuotes(
-                            "mailraft message hold --zone %s --receiver %s --reason TEXT",
-                            view.zone(), view.name())
-                    : "use other addresses for this mail with "
-                        + ShellCommand.inQuotes(
-                            "mailraft message move --zone %s --receiver %s --source %s --to ZONE --reason TEXT",
-                            view.zone(), view.name(), last.source())))
-        .setSinceMillis(last.sinceMillis())
-        .setZone(view.zone())
-        .setReceiver(view.name())
-        .setSource(last.source())
-        .setDeliveries(site.waiting())
-        .build();
+    ReplyCategory category =
+        frequent.filter(_ -> !isSilent).orElse(ReplyCategory.REPLY_CATEGORY_UNSPECIFIED);
+    RefusalScope scope =
+        new RefusalScope(
+            tally
+                .flatMap(counted -> deferred(counted, view, category))
+                .orElseGet(() -> new Refusals(category, 0, "", "", "")));
+    String source = scope.isOfSender() ? "" : last.source();
+    Problem.Builder problem =
+        scope
+            .addTo(
+                problem(
+                    WARNING,
+                    "receiver-refuses",
+                    "%s %s %s%s: %d of the last %d deliveries failed"
+                        .formatted(
+                            view.name(),
+                            isSilent ? "cannot be reached for" : "refuses",
+                            scope.describe(view.zone()),
+                            source.isEmpty() ? "" : " from " + source,
+                            last.refused(),
+                            last.refused() + last.delivered()),
+                    frequent.map(ReplyCategories::name).orElse("").replace('_', ' ')
+                        + ": "
+                        + view.lastRefusal(),
+                    ""))
+            .setSinceMillis(last.sinceMillis())
+            .setZone(view.zone())
+            .setReceiver(view.name())
+            .setSource(source)
+            .setDeliveries(site.waiting());
+    String check =
+        isSilent
+            ? "check whether the receiver is down, or a firewall blocks this cluster"
+            : "see the conversation with "
+                + ShellCommand.inQuotes("mailraft trace %s", view.name());
+    String change =
+        source.isEmpty()
+            ? "keep only this mail back with " + RefusalScope.command("hold", problem)
+            : "use other addresses for this mail with " + RefusalScope.command("move", problem);
+    return problem.setRemedy(check + "; " + change).build();
   }
 
   /**
    * Adds deferred mail that the results of the last hour do not explain. Late retries are hours
    * apart, and a failed lookup has no host.
    */
-  private void addDeferred(List<SiteView> views, QueueTally tally, List<Problem> problems) {
+  private void addDeferred(
+      List<SiteView> views, QueueTally tally, List<Problem> problems, SearchGaps gaps) {
     Set<ZoneHost> judged =
         views.stream()
             .filter(view -> view.hasResults() || isListed(view, problems))
@@ -461,15 +498,14 @@ final class ProblemFinder {
             .filter(mail -> !mail.name().isEmpty() && !mail.isOfDns())
             .filter(mail -> !PrivateNetworkReply.matches(mail.part().reply()))
             .filter(mail -> !judged.contains(new ZoneHost(mail.zone(), mail.name())))
-            .limit(LISTED_MAX)
             .filter(mail -> !hasAcceptedLast(mail.zone(), mail.name()))
             .map(ProblemFinder::lateRetry);
     Stream<Problem> ofDomains =
         deferrals(tally, By.DOMAIN)
             .filter(mail -> mail.isOfDns() && !allHave(FaultCause.NO_DNS))
-            .limit(LISTED_MAX)
             .map(ProblemFinder::failedLookup);
-    problems.addAll(Stream.concat(ofHosts, ofDomains).toList());
+    problems.addAll(gaps.first(LISTED_MAX, "hosts with deferred mail", ofHosts));
+    problems.addAll(gaps.first(LISTED_MAX, "domains with failed lookups", ofDomains));
   }
 
   private static boolean isListed(SiteView view, List<Problem> problems) {
@@ -485,26 +521,22 @@ final class ProblemFinder {
    *
    * @param name their host or domain
    */
-  private record Deferrals(String zone, String name, QueueTally.Group.Part part) {
+  private record Deferrals(String zone, String name, Refusals part) {
     boolean isOfDns() {
       return SmtpReply.find(part.reply()).filter(NoAnswer::isOfDns).isPresent();
     }
 
-    Problem.Builder problem(String text, String check, String option) {
-      return ProblemFinder.problem(
-              WARNING,
-              "receiver-refuses",
-              text,
-              ReplyCategories.name(part.category()).replace('_', ' ') + ": " + part.reply(),
-              check
-                  + "; "
-                  + ShellCommand.inQuotes(
-                      "mailraft message retry --zone %s " + option + " %s --reason TEXT",
-                      zone,
-                      name)
-                  + " tries the mail now")
-          .setZone(zone)
-          .setDeliveries(part.count());
+    /** Completes a problem that has its host or domain. */
+    Problem problem(Problem.Builder problem, String text, String check) {
+      new RefusalScope(part).addTo(problem).setZone(zone);
+      return problem
+          .setSeverity(WARNING)
+          .setKind("receiver-refuses")
+          .setText(text)
+          .setCause(ReplyCategories.name(part.category()).replace('_', ' ') + ": " + part.reply())
+          .setRemedy(check + "; " + RefusalScope.command("retry", problem) + " tries the mail now")
+          .setDeliveries(part.count())
+          .build();
     }
   }
 
@@ -517,10 +549,10 @@ final class ProblemFinder {
           .groups(by, zone, deferred)
           .forEach((name, group) ->
               group
-                  .largestPart()
+                  .deferrals()
                   .filter(part -> part.count() >= REFUSED_MIN)
-                  .filter(part -> part.category() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED)
                   .filter(part -> !TrafficHistory.isIndividual(part.category()))
+                  .max(Comparator.comparingLong(Refusals::count))
                   .ifPresent(part -> found.add(new Deferrals(zone, name, part))));
     }
     return found.stream()
@@ -535,22 +567,18 @@ final class ProblemFinder {
 
   private static Problem lateRetry(Deferrals mail) {
     return mail.problem(
-            "Mail of zone %s waits for its next attempt at %s".formatted(mail.zone(), mail.name()),
-            "solve the cause with the receiver",
-            "--receiver")
-        .setReceiver(mail.name())
-        .build();
+        Problem.newBuilder().setReceiver(mail.name()),
+        "Mail of zone %s waits for its next attempt at %s".formatted(mail.zone(), mail.name()),
+        "solve the cause with the receiver");
   }
 
   private static Problem failedLookup(Deferrals mail) {
     return mail.problem(
-            "Mail of zone %s to %s waits, because a DNS lookup failed"
-                .formatted(mail.zone(), mail.name()),
-            "repeat the lookup with "
-                + ShellCommand.inQuotes("mailraft probe %s", "postmaster@" + mail.name()),
-            "--domain")
-        .setDomain(mail.name())
-        .build();
+        Problem.newBuilder().setDomain(mail.name()),
+        "Mail of zone %s to %s waits, because a DNS lookup failed"
+            .formatted(mail.zone(), mail.name()),
+        "repeat the lookup with "
+            + ShellCommand.inQuotes("mailraft probe %s", "postmaster@" + mail.name()));
   }
 
   /** Returns the problem that mail waits because a node cannot sign it. */
@@ -581,21 +609,26 @@ final class ProblemFinder {
 
   /** Adds the zones whose mail waits for the next day, once for each receiver of a warm-up. */
   private void addWarmUps(
-      ClusterDocumentSettings settings, List<SiteView> views, List<Problem> problems) {
+      ClusterDocumentSettings settings,
+      List<SiteView> views,
+      List<Problem> problems,
+      SearchGaps gaps) {
     if (settings.warmUps().isEmpty()) {
       return;
     }
     record Waiting(String zone, String receiver) {}
-    views.stream()
-        .filter(view -> view.waiting() > 0 && settings.zones().containsKey(view.zone()))
-        .flatMap(view ->
-            view.hosts().stream()
-                .limit(1)
-                .map(host -> new Waiting(view.zone(), settings.warmUpReceiver(view.zone(), host))))
-        .distinct()
-        .flatMap(waiting -> warmUpUsedUp(settings, waiting.zone(), waiting.receiver()).stream())
-        .limit(LISTED_MAX)
-        .forEach(problems::add);
+    Stream<Problem> usedUp =
+        views.stream()
+            .filter(view -> view.waiting() > 0 && settings.zones().containsKey(view.zone()))
+            .flatMap(view ->
+                view.hosts().stream()
+                    .limit(1)
+                    .map(host ->
+                        new Waiting(view.zone(), settings.warmUpReceiver(view.zone(), host))))
+            .distinct()
+            .flatMap(
+                waiting -> warmUpUsedUp(settings, waiting.zone(), waiting.receiver()).stream());
+    problems.addAll(gaps.first(LISTED_MAX, "warm-ups", usedUp));
   }
 
   /** Returns a problem if no source of the zone takes its waiting mail today. */
@@ -690,13 +723,15 @@ final class ProblemFinder {
               .setZone(action.zone())
               .setReceiver(action.site())
               .setSource(action.source())
+              .setDomain(action.domain().orElse(""))
+              .setSenderDomain(action.sender().map(Sender::domain).orElse(""))
               .build());
     }
   }
 
-  private void addSenders(Optional<QueueTally> tally, List<Problem> problems) {
+  private void addSenders(Optional<QueueTally> tally, List<Problem> problems, SearchGaps gaps) {
     for (StoredSenderAction action :
-        queue.senderActions().active().stream().limit(LISTED_MAX).toList()) {
+        gaps.first(LISTED_MAX, "harmful senders", queue.senderActions().active().stream())) {
       AutomaticAction shown = ActionMessages.of(action);
       String account = shown.getAccount();
       String finding =
@@ -799,8 +834,9 @@ final class ProblemFinder {
     };
   }
 
-  private void addDomains(List<Problem> problems) {
-    for (String domain : domains.failed(LISTED_MAX)) {
+  private void addDomains(List<Problem> problems, SearchGaps gaps) {
+    for (String domain :
+        gaps.first(LISTED_MAX, "sender domains", domains.failed(LISTED_MAX + 1).stream())) {
       problems.add(
           problem(
                   WARNING,

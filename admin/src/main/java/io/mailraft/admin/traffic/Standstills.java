@@ -63,7 +63,7 @@ final class Standstills {
   }
 
   /** Returns a problem for each standstill that the known problems do not explain. */
-  List<Problem> find(QueueTally tally, List<Problem> known) {
+  List<Problem> find(QueueTally tally, List<Problem> known, SearchGaps gaps) {
     List<Standstill> all = new ArrayList<>();
     for (Map.Entry<String, Backlog> each : tally.backlogs().entrySet()) {
       String zone = each.getKey();
@@ -75,9 +75,12 @@ final class Standstills {
           one -> all.add(new Standstill(zone, backlog.dueCount(), one, ofMany.isEmpty())));
     }
     List<CompletableFuture<Optional<Problem>>> found =
-        all.stream()
-            .sorted(Comparator.comparing(Standstill::isSmall))
-            .limit(LISTED_MAX)
+        gaps
+            .first(
+                LISTED_MAX,
+                "zones whose mail stands still",
+                all.stream().sorted(Comparator.comparing(Standstill::isSmall)))
+            .stream()
             .map(mail -> reason(mail.example()).thenApply(reason -> problem(mail, reason, known)))
             .toList();
     return found.stream().map(CompletableFuture::join).flatMap(Optional::stream).toList();

@@ -6,6 +6,7 @@ import { link } from "./router.js";
 import { toSelection } from "./selection.js";
 import { SuspensionButton } from "./suspension.js";
 import { Cluster, Empty, Text, Time, html, plural, toneOf, useSteadyRows } from "./ui.js";
+import { isOfSender } from "./waiting.js";
 
 /** Number of problems that are unfolded at first, so that the rest of the page stays in view. */
 const UNFOLDED = 3;
@@ -14,7 +15,7 @@ const UNFOLDED = 3;
 const CHOICES_MAX = 100;
 
 /** Kinds whose problems differ only in their texts. */
-const TEXT_KINDS = ["notice", "certificate", "credential", "file", "dns-record", "backup"];
+const TEXT_KINDS = ["notice", "certificate", "credential", "file", "dns-record", "backup", "incomplete"];
 
 /** Kinds that turn into another kind if they last. Both use one row, so that the first one is not shown as solved. */
 const LATER_KINDS = { "node-not-ready": "node-down", election: "no-majority" };
@@ -110,6 +111,10 @@ function Remedies({ problem }) {
       // The operating system chooses the address of a source that is named after its node.
       return [end, operation("move", "Move mail"), suspension("source", source.replace(/^node /, ""))];
     case "receiver-refuses":
+      // A suspension would also stop the mail of the senders that the receiver accepts.
+      if (problem.senderDomain || account || isOfSender(problem.category)) {
+        return operation("hold", "Hold mail");
+      }
       return [operation("move", "Move mail"), operation("hold", "Hold mail"), receiver ? suspension("receiver", receiver) : suspension("domain", problem.domain)];
     case "automatic-action":
       return receiver ? end : suspension("zone", problem.zone);
@@ -138,14 +143,15 @@ const deliveriesText = ({ deliveries }) =>
   deliveries > 0 ? `${plural(deliveries, "delivery", "deliveries")} waiting` : "Waiting deliveries";
 
 /** Filters that select the deliveries that wait because of a problem. */
-const selectionOf = ({ zone, receiver, source, kind, domain, account }) => ({
+const selectionOf = ({ zone, receiver, source, kind, domain, account, senderDomain, category }) => ({
   zone,
   receiver,
   account,
   // Mail that waits because all sources are blocked has no source any more.
   source: receiver ? "" : source,
   domain: kind === "domain-check" ? "" : domain,
-  category: kind === "signing-failed" ? "signing_failed" : "",
+  "sender-domain": senderDomain,
+  category: kind === "signing-failed" ? "signing_failed" : category,
 });
 
 function pagesOf({ kind, zone, receiver, source, domain, account, node }) {

@@ -47,6 +47,9 @@ const INDIVIDUAL = {
 /** Returns whether a category of refusals concerns only single recipients or messages. */
 export const isIndividual = (category) => Object.hasOwn(INDIVIDUAL, category);
 
+/** Returns whether a category of refusals concerns a sender, so that the mail of other senders can be unaffected. */
+export const isOfSender = (category) => ["domain_reputation", "authentication", "spam_content"].includes(category);
+
 /** Returns the title of a phase, or of a category of deferrals. */
 export const phaseTitle = (phase) => PHASES[phase]?.[0] ?? words(phase).replace(/^./, (first) => first.toUpperCase());
 
@@ -61,7 +64,7 @@ export function WaitingPanel({ id, delivery, alone, onDone }) {
   const advice = reason.phase === "retry time" && INDIVIDUAL[delivery.category];
   const remedies = advice ? ["retry"] : usual;
   // Only trouble with the receiver is a reason to stop all mail to it.
-  const concernsDomain = reason.phase === "backing off" || (reason.phase === "retry time" && delivery.attempts > 0 && !advice);
+  const concernsDomain = reason.phase === "backing off" || (reason.phase === "retry time" && delivery.attempts > 0 && !advice && !isOfSender(delivery.category));
   const others = delivery.reasons.filter((other) => other !== reason);
   return html`
     <section class="waiting" aria-labelledby="waiting">

@@ -1,5 +1,6 @@
 package io.mailraft.ops.cluster;
 
+import com.google.common.base.Stopwatch;
 import com.google.common.base.Strings;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ClusterGrpc;
@@ -21,6 +22,7 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.message.SuspensionOptions;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -34,10 +36,15 @@ import picocli.CommandLine.Option;
     description = {
       "Shows whether mail flows, all problems with their remedies, and the nodes and zones of the cluster.",
       "Exit status: 0 if the cluster works, also with warnings; 1 if a problem is critical, a node is down or sick, this node is"
-          + " not ready, or a part of the queue has no majority; 3 if the node cannot be reached."
+          + " not ready, a node does not answer, or a part of the queue has no majority; 3 if the node cannot be reached."
     })
 public final class StatusCommand extends AdminCommand implements Callable<Integer> {
   private static final int PROBLEMS_MAX = 10;
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+
+  /** Time in which a node that has just started gets its connections to the other nodes. */
+  private static final Duration RECONNECT_MAX = Duration.ofSeconds(3);
+
   private static final String INDENT = " ".repeat("CRITICAL  ".length());
 
   @Option(
@@ -47,12 +54,13 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
   private boolean raft;
 
   @Override
-  public Integer call() throws AdminException {
+  public Integer call() throws AdminException, InterruptedException {
     StatusResponse status = rpc(ClusterGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-    List<Problem> problems = problems();
+    ListProblemsResponse found = awaitProblems();
+    List<Problem> problems = found.getProblemsList();
     PrintWriter out = out();
     if (json()) {
-      out.println(json(status, problems));
+      out.println(json(status, found));
     } else {
       out.println(ConsoleText.printable("Mail: " + waiting(status) + "; last hour: " + lastHour()));
       out.println();
@@ -67,35 +75,49 @@ public final class StatusCommand extends AdminCommand implements Callable<Intege
       }
     }
     boolean isComplete =
-        status.getNodesList().stream()
-            .allMatch(node -> node.getLive() && node.getFaultsCount() == 0);
+        found.getMissingNodesCount() == 0
+            && status.getNodesList().stream()
+                .allMatch(node -> node.getLive() && node.getFaultsCount() == 0);
     boolean hasLeaders =
         status.getGroupsList().stream().noneMatch(group -> group.getLeader().isEmpty());
     boolean isCritical = problems.stream().anyMatch(each -> each.getSeverity().equals("critical"));
     return status.getReady() && isComplete && hasLeaders && !isCritical ? 0 : ExitStatus.FAILED;
   }
 
+  /** Asks again until the node has looked everywhere, or for a limited time. */
+  private ListProblemsResponse awaitProblems() throws InterruptedException {
+    Stopwatch waited = Stopwatch.createStarted();
+    ListProblemsResponse found = problems();
+    while ((found.getCounting() && waited.elapsed().compareTo(timeout()) < 0)
+        || (found.getMissingNodesCount() > 0 && waited.elapsed().compareTo(RECONNECT_MAX) < 0)) {
+      Thread.sleep(INTERVAL); // The node has no event for it.
+      found = problems();
+    }
+    return found;
+  }
+
   /** Returns the problems. If they are unknown, the cluster must not look healthy. */
-  private List<Problem> problems() {
+  private ListProblemsResponse problems() {
     try {
-      return rpc(TrafficGrpc.getListProblemsMethod(), ListProblemsRequest.getDefaultInstance())
-          .getProblemsList();
+      return rpc(TrafficGrpc.getListProblemsMethod(), ListProblemsRequest.getDefaultInstance());
     } catch (AdminException e) {
-      return List.of(
-          Problem.newBuilder()
-              .setSeverity("critical")
-              .setKind("node-not-ready")
-              .setText("Problems are not known")
-              .setCause(String.valueOf(e.getMessage()))
-              .setRemedy("repeat the command, or select another node with --server")
-              .build());
+      return ListProblemsResponse.newBuilder()
+          .setIncomplete(true)
+          .addProblems(
+              Problem.newBuilder()
+                  .setSeverity("critical")
+                  .setKind("node-not-ready")
+                  .setText("Problems are not known")
+                  .setCause(String.valueOf(e.getMessage()))
+                  .setRemedy("repeat the command, or select another node with --server"))
+          .build();
     }
   }
 
-  /** Returns the fields of the status, and the field {@code problems}. */
-  private static String json(StatusResponse status, List<Problem> problems) {
+  /** Returns the fields of the status, and those of the list of problems. */
+  private static String json(StatusResponse status, ListProblemsResponse problems) {
     String fields = ConsoleText.json(status);
-    String more = ConsoleText.json(ListProblemsResponse.newBuilder().addAllProblems(problems));
+    String more = ConsoleText.json(problems);
     return fields.substring(0, fields.lastIndexOf('}')).stripTrailing() + "," + more.substring(1);
   }
 

@@ -99,6 +99,10 @@ public final class QueueCommand extends AdminCommand implements Callable<Integer
           } else {
             out.println(emptyText(view));
           }
+          if (view.getIncomplete()) {
+            out.println(
+                "The numbers can be too low: there are too many rows to count them all, or a part of the queue does not answer.");
+          }
         });
     boolean isEmpty = !counting && total(view.getTotal()) == 0;
     return view.getRowsCount() > 0 || isEmpty ? 0 : ExitStatus.FAILED;

@@ -235,7 +235,7 @@ final class OperationTask {
     DeliverySelection selection = selection(operation);
     SelectionWalk walk = new SelectionWalk(included, selection);
     Predicate<Row> changes = changedBy(parameters);
-    QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis());
+    QueueTally tally = new QueueTally(operation.getOperation().getCreatedMillis(), List.of());
     boolean countsDelivered =
         request.getSelection().getTagsCount() + request.getSelection().getMessagesCount() > 0;
     long[] delivered = {0};

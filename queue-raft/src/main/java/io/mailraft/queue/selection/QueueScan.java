@@ -31,6 +31,9 @@ final class QueueScan implements AutoCloseable {
   /** Shortest time for which a result is better than none while another scan runs. */
   private static final Duration USABLE = Duration.ofSeconds(30);
 
+  /** Longest usual time between two questions of a monitor. */
+  private static final Duration REMEMBERED = Duration.ofHours(1);
+
   /** Time without pauses, so that the scan of a short queue ends quickly. */
   private static final Duration PAUSES_AFTER = Duration.ofMillis(150);
 
@@ -85,9 +88,8 @@ final class QueueScan implements AutoCloseable {
   Optional<QueueTally> tally(Duration timeout) throws InterruptedException {
     CompletableFuture<QueueTally> next;
     synchronized (this) {
-      last = last.filter(Result::isUsable);
       if (last.filter(Result::isFresh).isPresent() || closed) {
-        return last.map(Result::tally);
+        return last.filter(Result::isUsable).map(Result::tally);
       }
       next = running.orElseGet(this::start);
     }
@@ -95,9 +97,14 @@ final class QueueScan implements AutoCloseable {
       return Optional.of(next.get(timeout.toMillis(), TimeUnit.MILLISECONDS));
     } catch (TimeoutException | ExecutionException e) {
       synchronized (this) {
-        return last.map(Result::tally);
+        return last.filter(Result::isUsable).map(Result::tally);
       }
     }
+  }
+
+  /** Returns the result of the last scan, also if it is too old for {@link #tally}. */
+  synchronized Optional<QueueTally> previous() {
+    return last.filter(result -> result.isYoungerThan(REMEMBERED, 8)).map(Result::tally);
   }
 
   private CompletableFuture<QueueTally> start() {
@@ -131,9 +138,15 @@ final class QueueScan implements AutoCloseable {
   private QueueTally scan(long start) throws InterruptedException {
     long now = clock.millis();
     DeliverySelection wanted = DeliverySelection.of(selection, now);
-    SelectionWalk walk =
-        new SelectionWalk(shards.stream().filter(RaftGroupHandle::isReadable).toList(), wanted);
-    QueueTally tally = new QueueTally(now);
+    List<RaftGroupHandle> readable = shards.stream().filter(RaftGroupHandle::isReadable).toList();
+    SelectionWalk walk = new SelectionWalk(readable, wanted);
+    QueueTally tally =
+        new QueueTally(
+            now,
+            shards.stream()
+                .filter(shard -> !readable.contains(shard))
+                .map(RaftGroupHandle::name)
+                .toList());
     Optional<DeliveryId> at = Optional.of(OrderedDeliveryReader.first());
     while (at.isPresent()) {
       if (closed) {

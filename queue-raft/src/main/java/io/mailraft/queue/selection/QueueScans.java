@@ -9,15 +9,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Scans that count the queue for the views, one for each selection. Only the last few are kept.
- * Thread-safe.
+ * Scans that count the queue for the views, one for each selection. Only that of all mail and the
+ * last few others are kept. Thread-safe.
  */
 public final class QueueScans implements AutoCloseable {
-  private static final int SCANS_MAX = 4;
+  private static final int SCANS_MAX = 3;
 
   private final List<RaftGroupHandle> shards;
   private final InstantSource clock;
   private final BatchPace pace = new BatchPace();
+
+  private final QueueScan all;
 
   /** Scans by selection; the last one was used last. */
   private final LinkedHashMap<Selection, QueueScan> scans = new LinkedHashMap<>();
@@ -28,6 +30,7 @@ public final class QueueScans implements AutoCloseable {
   public QueueScans(List<RaftGroupHandle> shards, InstantSource clock) {
     this.shards = shards;
     this.clock = clock;
+    this.all = new QueueScan(Selection.getDefaultInstance(), shards, pace, clock);
   }
 
   /**
@@ -44,7 +47,13 @@ public final class QueueScans implements AutoCloseable {
       throw new IllegalArgumentException(
           "states: a view has only open deliveries: queued, active, deferred or held");
     }
-    return scan(selection).tally(timeout);
+    return (selection.equals(Selection.getDefaultInstance()) ? all : scan(selection))
+        .tally(timeout);
+  }
+
+  /** Returns the last count of all open deliveries, even if it is many minutes old. */
+  public Optional<QueueTally> previous() {
+    return all.previous();
   }
 
   /** Returns the present time, to which the time of a result can be compared, Unix milliseconds. */
@@ -66,6 +75,7 @@ public final class QueueScans implements AutoCloseable {
 
   @Override
   public synchronized void close() {
+    all.close();
     scans.values().forEach(QueueScan::close);
   }
 }

@@ -12,10 +12,14 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -25,7 +29,7 @@ import java.util.stream.Stream;
  * fewest deliveries are dropped. Not thread-safe while deliveries are added.
  */
 public final class QueueTally {
-  /** Number of entries of a view that remain after entries were dropped. */
+  /** Number of the largest entries of a view that remain after entries were dropped. */
   static final int ENTRIES_KEPT = 2_000;
 
   private static final int REPLY_CHARS_MAX = 200;
@@ -34,6 +38,8 @@ public final class QueueTally {
   private static final long[] AGES_MINUTES = {5, 10, 20, 40, 80, 160, 320, 640, 1280};
 
   private final long nowMillis;
+  private final List<String> missingShards;
+  private final Set<By> cutViews = EnumSet.noneOf(By.class);
   private final Map<By, Map<Key, Group>> views = new EnumMap<>(By.class);
   private final Map<String, Backlog> backlogs = new HashMap<>();
 
@@ -59,11 +65,33 @@ public final class QueueTally {
 
   /**
    * @param nowMillis time to which ages refer, Unix milliseconds
+   * @param missingShards shards that cannot be read
    */
-  QueueTally(long nowMillis) {
+  QueueTally(long nowMillis, List<String> missingShards) {
+    this.missingShards = List.copyOf(missingShards);
     this.nowMillis = nowMillis;
     for (By by : By.values()) {
       views.put(by, new HashMap<>());
+    }
+  }
+
+  /**
+   * Deliveries whose last replies have the same category.
+   *
+   * @param reply one of these replies
+   * @param account name of the account of all of them; empty if they have none, or several
+   * @param senderDomain likewise
+   */
+  public record Refusals(
+      ReplyCategory category, long count, String reply, String account, String senderDomain) {
+    /** Returns these deliveries together with others of the same category. */
+    public Refusals plus(Refusals other) {
+      return new Refusals(
+          category,
+          count + other.count,
+          reply,
+          account.equals(other.account) ? account : "",
+          senderDomain.equals(other.senderDomain) ? senderDomain : "");
     }
   }
 
@@ -95,32 +123,21 @@ public final class QueueTally {
       }
     }
 
-    private record Refusals(long count, String reply) {}
-
-    private void add(State state, int age, long acceptedMillis, Row row) {
+    private void add(State state, int age, long acceptedMillis, Row row, Refusals last) {
       StoredDelivery delivery = row.delivery();
       List<String> kind =
           List.of(delivery.getZone(), delivery.getDomain(), row.message().getEnvelope().getUser());
       examples.merge(state, new Example(row.id(), kind, 1), Example::vote);
       if (state == State.DEFERRED) {
-        count(deferrals, delivery);
+        deferrals.merge(last.category(), last, Refusals::plus);
       }
       counts.merge(state, 1L, Long::sum);
       count++;
       ages[age]++;
       oldestMillis = Math.min(oldestMillis, acceptedMillis);
       if (delivery.getCategory() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED) {
-        count(refusals, delivery);
+        refusals.merge(last.category(), last, Refusals::plus);
       }
-    }
-
-    private static void count(Map<ReplyCategory, Refusals> byCategory, StoredDelivery delivery) {
-      Refusals before = byCategory.get(delivery.getCategory());
-      byCategory.put(
-          delivery.getCategory(),
-          before == null
-              ? new Refusals(1, StoredTexts.shortened(delivery.getReply(), REPLY_CHARS_MAX))
-              : new Refusals(before.count() + 1, before.reply()));
     }
 
     private void addAll(Group other) {
@@ -137,9 +154,7 @@ public final class QueueTally {
 
     private static void addAll(
         Map<ReplyCategory, Refusals> byCategory, Map<ReplyCategory, Refusals> others) {
-      others.forEach((category, more) ->
-          byCategory.merge(
-              category, more, (one, two) -> new Refusals(one.count() + two.count(), one.reply())));
+      others.forEach((category, more) -> byCategory.merge(category, more, Refusals::plus));
     }
 
     /** Returns the number of all deliveries. */
@@ -173,6 +188,12 @@ public final class QueueTally {
     /** Returns one of the last replies with a category; empty if there is none. */
     public String reply(ReplyCategory category) {
       return Optional.ofNullable(refusals.get(category)).map(Refusals::reply).orElse("");
+    }
+
+    /** Returns the deferred deliveries that were refused, by category. Scheduled ones are not. */
+    public Stream<Refusals> deferrals() {
+      return deferrals.values().stream()
+          .filter(some -> some.category() != ReplyCategory.REPLY_CATEGORY_UNSPECIFIED);
     }
 
     /**
@@ -231,6 +252,14 @@ public final class QueueTally {
               delivery,
               Math.max(accepted, DeliveryAge.sendAtMillis(delivery, row.message().getEnvelope())));
     }
+    String account = DeliverySelection.account(row.message()).orElse("");
+    Refusals last =
+        new Refusals(
+            delivery.getCategory(),
+            1,
+            StoredTexts.shortened(delivery.getReply(), REPLY_CHARS_MAX),
+            account,
+            row.message().getEnvelope().getSenderDomain());
     for (By by : By.values()) {
       String name =
           switch (by) {
@@ -238,13 +267,14 @@ public final class QueueTally {
             case DOMAIN -> delivery.getDomain();
             case RECEIVER -> DeliverySelection.host(delivery);
             case SOURCE -> delivery.getSource();
-            case ACCOUNT -> DeliverySelection.account(row.message()).orElse("");
+            case ACCOUNT -> account;
           };
       Map<Key, Group> view = view(by);
       view.computeIfAbsent(new Key(zone, state, name), _ -> new Group())
-          .add(state, age, accepted, row);
+          .add(state, age, accepted, row, last);
       if (view.size() > 2 * ENTRIES_KEPT) {
         dropSmall(view);
+        cutViews.add(by);
       }
     }
   }
@@ -261,14 +291,33 @@ public final class QueueTally {
     return age;
   }
 
+  /** Keeps the largest groups, and those with the most refused mail, which can be problems. */
   private static void dropSmall(Map<Key, Group> view) {
-    List<Key> small =
-        view.entrySet().stream()
-            .sorted(Comparator.comparingLong(entry -> entry.getValue().count()))
-            .limit(view.size() - (long) ENTRIES_KEPT)
-            .map(Map.Entry::getKey)
-            .toList();
-    small.forEach(view::remove);
+    Set<Key> kept = new HashSet<>(largest(view, Group::count, ENTRIES_KEPT));
+    kept.addAll(
+        largest(
+            view, group -> group.deferrals().mapToLong(Refusals::count).sum(), ENTRIES_KEPT / 2));
+    view.keySet().retainAll(kept);
+  }
+
+  private static List<Key> largest(Map<Key, Group> view, ToLongFunction<Group> size, int count) {
+    return view.entrySet().stream()
+        .map(entry -> Map.entry(entry.getKey(), size.applyAsLong(entry.getValue())))
+        .filter(entry -> entry.getValue() > 0)
+        .sorted(Map.Entry.<Key, Long>comparingByValue().reversed())
+        .limit(count)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Returns whether entries of a view were dropped, so that its counts can be too low. */
+  public boolean isCut(By by) {
+    return cutViews.contains(by);
+  }
+
+  /** Returns the shards whose deliveries are missing, because no replica answered. */
+  public List<String> missingShards() {
+    return missingShards;
   }
 
   /** Returns the time to which the ages refer, Unix milliseconds. */

@@ -46,6 +46,7 @@ public final class HealthChecks {
     private long dueNanos = nanoClock.getAsLong();
     private long lastNanos;
     private boolean isFailing;
+    private boolean hasResult;
     private long firstFailureNanos;
     private volatile Optional<HealthProblem> failure = Optional.empty();
 
@@ -67,6 +68,7 @@ public final class HealthChecks {
         throw e;
       }
       isFailing = false;
+      hasResult = true;
       failure = Optional.empty();
       long end = nanoClock.getAsLong();
       // A single slow run can be due to a busy machine, or to the loading of classes.
@@ -81,7 +83,9 @@ public final class HealthChecks {
       if (!isFailing) {
         isFailing = true;
         firstFailureNanos = nowNanos;
-      } else if (failure.isEmpty() && nowNanos - firstFailureNanos >= FAILURE_TOLERATED_NANOS) {
+      }
+      boolean isTolerated = hasResult && nowNanos - firstFailureNanos < FAILURE_TOLERATED_NANOS;
+      if (failure.isEmpty() && !isTolerated) {
         failure =
             Optional.of(
                 HealthProblem.ofNode(
@@ -131,7 +135,7 @@ public final class HealthChecks {
    * Runs the checks that are due. Called by one thread.
    *
    * @throws RuntimeException of a failed check, after the others have run; the failed check keeps
-   *     its last findings, and is a problem itself after a minute
+   *     its last findings, and is a problem itself after a minute, or at once if it has none yet
    */
   public void runDue() {
     RuntimeException failure = null;

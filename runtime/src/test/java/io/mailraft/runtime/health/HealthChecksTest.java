@@ -150,7 +150,7 @@ class HealthChecksTest {
 
   @Test
   void a_check_that_keeps_failing_is_a_problem_until_it_works() {
-    AtomicInteger failures = new AtomicInteger(3);
+    AtomicInteger failures = new AtomicInteger();
     checks.add(
         "dns-records",
         _ -> {
@@ -158,6 +158,8 @@ class HealthChecksTest {
             throw new IllegalStateException("damaged entry");
           }
         });
+    checks.runDue();
+    failures.set(3);
     for (int seconds : List.of(600, 59, 1)) {
       assertThat(checks.problems()).isEmpty();
       nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
@@ -172,6 +174,19 @@ class HealthChecksTest {
         });
     checks.runDue();
     assertThat(checks.problems()).isEmpty();
+  }
+
+  @Test
+  void a_check_that_has_never_worked_is_a_problem_at_once() {
+    checks.add(
+        "dns-records",
+        _ -> {
+          throw new IllegalStateException("damaged entry");
+        });
+    assertThatThrownBy(checks::runDue).hasMessage("damaged entry");
+    assertThat(checks.problems())
+        .extracting(HealthProblem::text)
+        .containsExactly("The check dns-records fails, so its problems are not known");
   }
 
   @Test

@@ -116,6 +116,7 @@ function HeatMap({ data, by, filters, view }) {
     <p class="muted">
       Each column has the deliveries up to this age.${" "}
       ${data.rowCount > rows.length && `The ${plural(rows.length, "row")} with the most deliveries. `}
+      ${data.incomplete && "The numbers can be too low: there are too many rows to count them all, or a part of the queue does not answer. "}
       ${data.countedMillis > 0 ? html`Ages counted <${Time} at=${data.countedMillis} />.` : "Ages are being counted."}
     </p>
   `;

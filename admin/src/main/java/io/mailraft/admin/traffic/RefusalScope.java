@@ -1,0 +1,96 @@
+package io.mailraft.admin.traffic;
+
+import com.google.common.base.Ascii;
+import io.mailraft.api.admin.Problem;
+import io.mailraft.api.log.ReplyCategory;
+import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.selection.QueueTally.Refusals;
+import io.mailraft.runtime.flow.Sender;
+import io.mailraft.runtime.shell.ShellCommand;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The mail that refusals concern, so that their remedy leaves other mail alone. */
+final class RefusalScope {
+  /** Categories that concern all mail of a source or to a receiver. */
+  private static final Set<ReplyCategory> OF_ALL_MAIL =
+      Set.of(
+          ReplyCategory.REPLY_CATEGORY_UNSPECIFIED,
+          ReplyCategory.IP_BLOCKLISTED,
+          ReplyCategory.SENDER_DNS,
+          ReplyCategory.TEMPORARY_SYSTEM);
+
+  /** Categories against which another source does not help. */
+  private static final Set<ReplyCategory> OF_SENDERS =
+      Set.of(
+          ReplyCategory.DOMAIN_REPUTATION,
+          ReplyCategory.AUTHENTICATION,
+          ReplyCategory.SPAM_CONTENT);
+
+  private final boolean isOfSender;
+  private final String category;
+  private final String account;
+  private final String senderDomain;
+
+  RefusalScope(Refusals refusals) {
+    boolean isOfAll = OF_ALL_MAIL.contains(refusals.category());
+    String domain = refusals.senderDomain();
+    this.isOfSender =
+        OF_SENDERS.contains(refusals.category())
+            || (!isOfAll
+                && !domain.isEmpty()
+                && Ascii.toLowerCase(refusals.reply()).contains(domain));
+    this.category = isOfAll ? "" : ReplyCategories.name(refusals.category());
+    this.account = isOfSender ? refusals.account() : "";
+    this.senderDomain = isOfSender ? domain : "";
+  }
+
+  /** Returns whether the receiver objects to senders, and not to the address of this cluster. */
+  boolean isOfSender() {
+    return isOfSender;
+  }
+
+  /** Returns words like "mail of shop.example in zone bulk". */
+  String describe(String zone) {
+    return senderDomain.isEmpty()
+        ? "mail of " + (account.isEmpty() ? "" : "account " + account + " in ") + "zone " + zone
+        : "mail of " + new Sender(account, senderDomain).describe() + " in zone " + zone;
+  }
+
+  /**
+   * Returns a builder with the fields that select the mail, in addition to its zone and receiver.
+   */
+  Problem.Builder addTo(Problem.Builder problem) {
+    return problem.setCategory(category).setAccount(account).setSenderDomain(senderDomain);
+  }
+
+  /**
+   * Returns a command for exactly the mail of a problem, in quotes.
+   *
+   * @param operation {@code hold}, {@code retry} or {@code move}, which moves the mail of one
+   *     source
+   */
+  static String command(String operation, Problem.Builder problem) {
+    boolean moves = operation.equals("move");
+    Map<String, String> filters = new LinkedHashMap<>();
+    filters.put("--zone", problem.getZone());
+    filters.put("--receiver", problem.getReceiver());
+    filters.put("--domain", problem.getDomain());
+    filters.put("--source", moves ? problem.getSource() : "");
+    filters.put("--category", problem.getCategory());
+    filters.put("--account", problem.getAccount());
+    filters.put("--sender-domain", problem.getSenderDomain());
+    filters.values().removeIf(String::isEmpty);
+    return ShellCommand.inQuotes(
+        "mailraft message "
+            + operation
+            + filters.keySet().stream()
+                .map(option -> " " + option + " %s")
+                .collect(Collectors.joining())
+            + (moves ? " --to ZONE" : "")
+            + " --reason TEXT",
+        filters.values().toArray());
+  }
+}
