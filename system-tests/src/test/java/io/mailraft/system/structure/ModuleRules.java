@@ -68,7 +68,7 @@ final class ModuleRules {
           new Imports("router", "config.."),
           new Imports("mail", "plugin.. runtime.. config.. router.."),
           new Imports("queue", "api.. runtime.. config.."),
-          new Imports("delivery", "runtime.. config.. router.. mail.."),
+          new Imports("delivery", "runtime.. config.. mail.."),
           new Imports(
               "security",
               """
