@@ -186,22 +186,23 @@ public final class NextHopRefusals {
   /**
    * Counts a refusal with 5yz that does not clearly concern its delivery.
    *
+   * @param canBounce false if the rules for replies defer this refusal at any host
    * @return empty if the delivery bounces
    */
-  Optional<Wait> onRefused(Claim claim, String host, String reply, RefusalCause cause) {
+  Optional<Wait> onRefused(
+      Claim claim, String host, String reply, RefusalCause cause, boolean canBounce) {
     Hop hop = new Hop(claim.zone(), host);
     Instant now = Instant.ofEpochMilli(clock.millis());
     // The host can have been forgotten since the caller has asked for it.
     Balance balance = balances.getOrDefault(hop, new Balance(Optional.empty(), now));
     Instant first = WaitingText.firstRefusal(claim).orElse(now);
     boolean isRepeated = WaitingText.wasRefusedBy(claim, host);
-    // A backlog can need several days to pass a daily limit.
     Optional<Duration> left =
-        cause == RefusalCause.LIMIT
-            ? Optional.empty()
-            : Optional.of(RefusedMail.WAIT_MAX.minus(Duration.between(first, now)));
+        Optional.of(RefusedMail.WAIT_MAX.minus(Duration.between(first, now)))
+            .filter(_ -> canBounce);
     boolean isSingledOut =
-        cause == RefusalCause.UNKNOWN
+        canBounce
+            && cause == RefusalCause.UNKNOWN
             && isRepeated
             && balance
                 .current()

@@ -99,7 +99,7 @@ public final class OutcomeRecorder {
   void bounced(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     Classification refusal = classifier.classify(route.hostName(), reply);
     if (mayConcernAllMail(activeClaim, reply, route, refusal)) {
-      refusedByNextHop(activeClaim, reply, route, refusal);
+      refusedByNextHop(activeClaim, reply, route, refusal, true);
     } else {
       boolean isUnknown = refusal.unknownRecipients().contains(activeClaim.claim().recipient());
       bounced(activeClaim, reply, route, refusal.category(), isUnknown);
@@ -119,7 +119,11 @@ public final class OutcomeRecorder {
   }
 
   private void refusedByNextHop(
-      ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route, Classification refusal) {
+      ActiveClaim activeClaim,
+      SmtpReply reply,
+      AttemptRoute route,
+      Classification refusal,
+      boolean canBounce) {
     // Applications stop mail to an address after a bounce of a mailbox, so none is claimed here.
     ReplyCategory category =
         switch (refusal.category()) {
@@ -127,7 +131,7 @@ public final class OutcomeRecorder {
           default -> refusal.category();
         };
     nextHopRefusals
-        .onRefused(activeClaim.claim(), route.hostName(), cut(reply), refusal.cause())
+        .onRefused(activeClaim.claim(), route.hostName(), cut(reply), refusal.cause(), canBounce)
         .ifPresentOrElse(
             wait ->
                 // Like a refused connection, so that the next accepted message brings a retry.
@@ -172,7 +176,7 @@ public final class OutcomeRecorder {
     if (route.connected()
         && refusal.cause() == RefusalCause.LIMIT
         && mayConcernAllMail(activeClaim, reply, route, refusal)) {
-      refusedByNextHop(activeClaim, reply, route, refusal);
+      refusedByNextHop(activeClaim, reply, route, refusal, false);
       return;
     }
     if (!route.host().isEmpty()) {

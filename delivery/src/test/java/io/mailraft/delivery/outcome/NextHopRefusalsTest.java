@@ -39,6 +39,7 @@ final class NextHopRefusalsTest {
   private final Map<String, String> lastReplies = new HashMap<>();
   private Instant now = Instant.parse("2027-01-01T00:00:00Z");
   private RefusalCause cause = RefusalCause.UNKNOWN;
+  private boolean canBounce = true;
   private int turn;
 
   @BeforeEach
@@ -90,7 +91,7 @@ final class NextHopRefusalsTest {
 
   private Optional<NextHopRefusals.Wait> refuse(String id) {
     Optional<NextHopRefusals.Wait> wait =
-        nextNode().onRefused(claim(HOP, id), HOP.host(), "554 No", cause);
+        nextNode().onRefused(claim(HOP, id), HOP.host(), "554 No", cause, canBounce);
     wait.ifPresent(waiting -> lastReplies.put(id, waiting.text()));
     return wait;
   }
@@ -185,10 +186,16 @@ final class NextHopRefusalsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"UNKNOWN, false, true", "ACCOUNT, true, true", "LIMIT, true, false"})
-  void only_a_known_limit_lets_mail_wait_for_more_than_a_day(
+  @CsvSource({
+    "UNKNOWN, false, true",
+    "ACCOUNT, true, true",
+    "LIMIT, true, true",
+    "LIMIT, true, false"
+  })
+  void mail_waits_for_at_most_a_day_unless_the_rules_defer_it(
       RefusalCause known, boolean acceptsOtherMail, boolean ends) {
     cause = known;
+    canBounce = ends;
     assertThat(refuse("refused")).isPresent();
     pass(Duration.ofHours(1));
     if (acceptsOtherMail) {
