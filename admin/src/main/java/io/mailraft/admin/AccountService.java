@@ -50,6 +50,7 @@ import io.mailraft.security.account.Reservations;
 import io.mailraft.security.auth.ConsoleSessions;
 import io.mailraft.security.domain.Domain;
 import io.mailraft.security.domain.Domains;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,6 +62,9 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   private static final int USERS_FILE_CHARS_MAX = 4 << 20;
   private static final int AUDIT_ENTRIES_DEFAULT = 100;
   private static final int AUDIT_ENTRIES_MAX = 1000;
+
+  /** A program can remove accounts faster than the operations for their mail end. */
+  private static final Duration OPERATIONS_WAIT = Duration.ofSeconds(3);
 
   private final AccountStore accounts;
   private final ConsoleSessions sessions;
@@ -259,6 +263,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
   private void changeMail(String id, CreateOperationRequest.Builder operation)
       throws QueueException {
     queue.changes().awaitAllNodes();
+    queue.selectionOperations().awaitRoom(OPERATIONS_WAIT);
     var _ =
         queue
             .selectionOperations()

@@ -59,6 +59,8 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   /** Interval of the search for operations without a task, if no entry has changed. */
   private static final Duration REVIEW_INTERVAL = Duration.ofSeconds(10);
 
+  private static final Duration ROOM_INTERVAL = Duration.ofMillis(100);
+
   private static final Logger LOG = LoggerFactory.getLogger(SelectionOperations.class);
 
   private final OperationStore store;
@@ -158,6 +160,18 @@ public final class SelectionOperations implements KeyValueTable.Listener, AutoCl
   /** Returns the number of operations that have not ended. */
   public long open() {
     return store.all().stream().filter(operation -> !OperationState.of(operation).ended()).count();
+  }
+
+  /** Returns when fewer than {@link #OPEN_MAX} operations are open, or after a timeout. */
+  public void awaitRoom(Duration timeout) throws QueueException {
+    long start = System.nanoTime();
+    try {
+      while (open() >= OPEN_MAX && System.nanoTime() - start < timeout.toNanos()) {
+        Thread.sleep(ROOM_INTERVAL); // Operations end on the leader, which sends no signal.
+      }
+    } catch (InterruptedException e) {
+      throw QueueException.interrupted(e);
+    }
   }
 
   /** Returns an id that sorts by time. */
