@@ -24,6 +24,7 @@ import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.EndedRow;
 import io.mailraft.queue.shard.row.ForwardedBytes;
+import io.mailraft.queue.shard.row.ScheduledCopies;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.Batch;

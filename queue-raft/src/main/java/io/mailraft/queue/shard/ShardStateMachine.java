@@ -42,6 +42,7 @@ import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ExpiryClock;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.shard.row.ScheduledCopies;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.shard.row.SkippedRecords;
 import io.mailraft.queue.store.AppliedPosition;
@@ -62,6 +63,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 
 /**
  * State machine of a queue shard. {@link DeliveryTable} describes the states of a delivery, and
@@ -668,8 +670,24 @@ final class ShardStateMachine implements ReplicatedState {
     }
   }
 
+  /** Returns some blind copies of a message; none if the message has ended. */
+  private static List<DeliveryId> copies(
+      MessageId id, Batch batch, Function<ScheduledCopies, List<DeliveryId>> choice) {
+    return MessageTable.find(id, batch)
+        .map(message ->
+            new ScheduledCopies(
+                id,
+                message,
+                delivery -> DeliveryTable.find(delivery, batch),
+                row ->
+                    DeliveryTable.isOpen(row.getState())
+                        && row.getSinceMillis() == DeliveryTable.NOT_YET))
+        .map(choice)
+        .orElse(List.of());
+  }
+
   private void cancelCopies(MessageId id, AppliedPosition at, Batch batch) {
-    for (DeliveryId copy : ScheduledCopies.toCancel(id, batch)) {
+    for (DeliveryId copy : copies(id, batch, ScheduledCopies::toCancel)) {
       if (deliveries.removeCancelled(copy, batch)) {
         StoredEvent.Builder event = StoredEvent.newBuilder().setReply("cancelled with its message");
         end(copy, DeliveryState.END_CANCELLED, event, Optional.empty(), at, 0, batch);
@@ -691,7 +709,7 @@ final class ShardStateMachine implements ReplicatedState {
       }
     }
     for (MessageId id : followed) {
-      for (DeliveryId copy : ScheduledCopies.toReschedule(id, change.getSendAtMillis(), batch)) {
+      for (DeliveryId copy : copies(id, batch, all -> all.toReschedule(change.getSendAtMillis()))) {
         deliveries.reschedule(copy, change, at.stampMillis(), batch);
       }
     }
