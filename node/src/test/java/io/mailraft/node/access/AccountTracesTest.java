@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SuspendRequest;
@@ -74,9 +76,18 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
           customers.send(
               MARK,
               "rival-client@example.net",
-              ", 'subject': 'Offer of rival', 'tags': ['offer', 'rival'], 'zone': '%s'"
-                  .formatted(zone));
+              ", 'subject': 'Offer of rival', 'tags': ['offer', 'rival']");
       foreignIds.add(id);
+      awaitDeferral(MARK, id);
+      ChangeMessageRequest move =
+          ChangeMessageRequest.newBuilder()
+              .setId(id)
+              .setOperation("move")
+              .setZone(zone)
+              .setAuthor("test")
+              .setReason("test")
+              .build();
+      var _ = node.admin().call(QueueAdminGrpc.getChangeMessageMethod(), move, TestNode.TIMEOUT);
       awaitDeferral(MARK, id);
     }
     var _ =
