@@ -7,9 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.mailraft.api.admin.ChangeMessageRequest;
 import io.mailraft.api.admin.ClusterGrpc;
-import io.mailraft.api.admin.QueueAdminGrpc;
 import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SuspendRequest;
@@ -68,7 +66,12 @@ zones:
 quotas: { accounts: { outlet: { messages: 1/day } } }
 """);
     customers = new Customers(node);
-    node.setAccount(account(MARK, "rival.example").setOwnZone("rival-pool").setTrustRouting(true));
+    node.setAccount(account("rival-parent").setOwnZone("rival-pool"));
+    node.setAccount(
+        account(MARK, "rival.example")
+            .addZones("rival-pool")
+            .addZones("default")
+            .setTrustRouting(true));
     node.setAccount(account("spy").setTrustRouting(true));
     node.setAccount(account("auditor").addRoles(Role.READ));
     for (String zone : List.of("rival-pool", "default")) {
@@ -76,18 +79,9 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
           customers.send(
               MARK,
               "rival-client@example.net",
-              ", 'subject': 'Offer of rival', 'tags': ['offer', 'rival']");
+              ", 'subject': 'Offer of rival', 'tags': ['offer', 'rival'], 'zone': '%s'"
+                  .formatted(zone));
       foreignIds.add(id);
-      awaitDeferral(MARK, id);
-      ChangeMessageRequest move =
-          ChangeMessageRequest.newBuilder()
-              .setId(id)
-              .setOperation("move")
-              .setZone(zone)
-              .setAuthor("test")
-              .setReason("test")
-              .build();
-      var _ = node.admin().call(QueueAdminGrpc.getChangeMessageMethod(), move, TestNode.TIMEOUT);
       awaitDeferral(MARK, id);
     }
     var _ =
