@@ -35,6 +35,7 @@ public enum RefusalCause {
       phrases(
           "your * account|mailbox|domain|tenant|plan|subscription|quota|limit",
           "sending|outgoing|outbound * paused|suspended|disabled|blocked|hold",
+          "for sending|outgoing|outbound",
           "outboundspam*",
           "bad outbound sender",
           "domain|account * not allowed to send",
@@ -48,6 +49,16 @@ public enum RefusalCause {
   /** Without a status code, only these words show that the account is that of the recipient. */
   private static final List<Phrase> MAILBOX = phrases("mailbox|inbox|maildir|mailfolder");
 
+  /** Words with which a refusal of a recipient turns to the client's right to send. */
+  private static final List<Phrase> CLIENT =
+      phrases("authenticated user|account", "relay|relaying * denied|permitted|allowed|prohibited");
+
+  /** Without these words, spam or a virus can be the reason for a block of all mail. */
+  private static final List<Phrase> THIS_MESSAGE =
+      phrases(
+          "message|mail|email|content|body|attachment|file|url|link|score|probability|infected",
+          "detected|found");
+
   /** Before the content, other words about spam judge the sender. */
   private static final List<Phrase> SPAM = phrases("message * as spam");
 
@@ -58,7 +69,10 @@ public enum RefusalCause {
 
   /** Words with which a refusal of the content turns to its sender. */
   private static final List<Phrase> SENDER =
-      phrases("account|sender|user|client|outgoing|outbound|suspicion", "from your|address|header");
+      phrases(
+          "account|sender|user|client|outgoing|outbound|suspicion|abuse|complaint*|reputation",
+          "from your|address|header",
+          "scanner * unavailable|failed|error");
 
   /** Subjects and details of RFC 3463 and RFC 7505 for the address or mailbox of a recipient. */
   private static final Set<String> OF_RECIPIENT =
@@ -89,7 +103,9 @@ public enum RefusalCause {
     if (has(words, OWN_ACCOUNT)) {
       return ACCOUNT;
     }
-    if ((refusesRecipient && isAboutRecipient(text, context, words, category))
+    if ((refusesRecipient
+            && !has(words, CLIENT)
+            && isAboutRecipient(text, context, words, category))
         || isAboutContent(context, words, category)) {
       return DELIVERY;
     }
@@ -112,8 +128,8 @@ public enum RefusalCause {
     return (context.stage() == ReplyContext.Stage.CONTENT
             || (context.stage() == ReplyContext.Stage.RCPT && has(words, SPAM)))
         && !has(words, SENDER)
-        && (category == ReplyCategory.SPAM_CONTENT
-            || has(words, VIRUS)
+        && (((category == ReplyCategory.SPAM_CONTENT || has(words, VIRUS))
+                && has(words, THIS_MESSAGE))
             || (category == ReplyCategory.PROTOCOL_ERROR && has(words, FORM))
             // RFC 3463: subject 6 is the content, and 5.4.6 a loop.
             || words.status().startsWith(".6.", 1)

@@ -40,6 +40,8 @@ final class RefusalCauseTest {
           ACCOUNT | 550 5.2.1 Your mailbox is suspended
           ACCOUNT | 554 Message rejected: Sending paused for this account.
           ACCOUNT | 550 Domain example.com is not allowed to send: Account disabled
+          ACCOUNT | 550 5.2.1 Mailbox disabled for sending
+          ACCOUNT | 550 5.7.1 Mailbox is blocked for outgoing mail
           ACCOUNT | 550 5.1.8 Access denied, bad outbound sender
           LIMIT   | 550 5.7.705 Access denied, tenant has exceeded threshold
           ACCOUNT | 554 5.2.0 STOREDRV.Submission.Exception:OutboundSpamException; Failed to process message
@@ -50,6 +52,12 @@ final class RefusalCauseTest {
           UNKNOWN | 550 The from address does not match a verified Sender Identity.
           UNKNOWN | 554 5.7.1 Message rejected under suspicion of SPAM
           UNKNOWN | 550 5.1.0 <shop@example.com>: Sender address rejected: User unknown
+          UNKNOWN | 550 5.7.501 Access denied, spam abuse detected
+          UNKNOWN | 554 Message rejected: too many spam complaints
+          UNKNOWN | 554 5.7.1 Service unavailable; blocked due to spam
+          UNKNOWN | 554 Message rejected: virus scanner unavailable
+          UNKNOWN | 550 5.7.1 Authenticated user does not exist
+          UNKNOWN | 550 5.1.2 <bob@example.net> relay not permitted
           UNKNOWN | 552 No
           UNKNOWN | 554 Transaction failed
           """)
@@ -65,6 +73,7 @@ final class RefusalCauseTest {
       textBlock =
           """
           DELIVERY | RCPT    | 550 5.1.1 <bob@example.net>: Recipient address rejected: User unknown
+          DELIVERY | RCPT    | 550 5.1.1 <bob@example.net>: User unknown in relay recipient table
           DELIVERY | RCPT    | 550 No such user here
           DELIVERY | RCPT    | 550 5.4.1 Recipient address rejected: Access denied.
           DELIVERY | RCPT    | 550 5.1.2 <bob@example.net>: Recipient address rejected: Domain not found
@@ -76,6 +85,8 @@ final class RefusalCauseTest {
           DELIVERY | MAIL    | 552 5.3.4 Message size exceeds fixed limit
           DELIVERY | CONTENT | 554 Message too long
           DELIVERY | CONTENT | 554 5.7.1 Message rejected as spam
+          DELIVERY | CONTENT | 550 5.7.1 Spam detected
+          DELIVERY | CONTENT | 554 5.7.0 Reject, id=04711-01 - INFECTED: Eicar-Signature
           DELIVERY | CONTENT | 554 Message rejected: Message contains a virus.
           DELIVERY | CONTENT | 554 Transaction failed: Duplicate header 'Subject'.
           DELIVERY | CONTENT | 554 5.6.0 Invalid message content
