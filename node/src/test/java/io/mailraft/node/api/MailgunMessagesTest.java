@@ -390,6 +390,26 @@ class MailgunMessagesTest {
   }
 
   @Test
+  void a_comma_in_an_address_of_a_batch_sends_no_mail_to_the_rest_of_it() throws Exception {
+    json(
+        200,
+        message("commas")
+            .with("to", "john,doe@example.net", "to", "ann@example,net")
+            .with("to", "one@example.net,nobody,two@example.net", "recipient-variables", "{}")
+            .post(shop, MESSAGES));
+
+    JsonNode stored = stored(shop, "commas");
+    assertThat(stored.findValuesAsText("recipient"))
+        .containsExactlyInAnyOrder(
+            "john,doe@example.net",
+            "one@example.net",
+            "ann@example,net",
+            "nobody@invalid",
+            "two@example.net");
+    assertThat(stored.findValuesAsText("state")).filteredOn("cancelled"::equals).hasSize(3);
+  }
+
+  @Test
   void faults_of_single_recipients_of_a_batch_become_events() throws Exception {
     Forms form =
         message("faults")

@@ -42,8 +42,10 @@ record BatchRecipient(Mailbox mailbox, String written, String key, Optional<IOEx
     Map<String, BatchRecipient> recipients = new LinkedHashMap<>();
     int count = 0;
     for (String list : lists) {
+      // A part of john,doe@example.com would be the mailbox of somebody else.
+      boolean isOneAddress = CharMatcher.is('@').countIn(list) == 1 && !list.contains(", ");
       for (int start = 0, end; start < list.length(); start = end + 1) {
-        end = endOfItem(list, start);
+        end = isOneAddress ? list.length() : endOfItem(list, start);
         for (BatchRecipient recipient : of(list.substring(start, end))) {
           if (++count > RECIPIENTS_MAX) {
             throw new InputException(

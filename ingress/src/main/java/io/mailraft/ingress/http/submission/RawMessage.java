@@ -5,7 +5,6 @@ import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;
-
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
@@ -107,7 +106,6 @@ public final class RawMessage {
       Optional<String> sender, List<String> recipients, HeaderEnvelope.Names names)
       throws InputException {
     AddressLimit limit = AddressLimit.of(context.maxRecipients(), heap);
-    
     return new HeaderEnvelope(sender, recipients, limit, names).with(headers);
   }
 
