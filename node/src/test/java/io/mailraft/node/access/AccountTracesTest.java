@@ -62,7 +62,7 @@ class AccountTracesTest {
 """
 zones:
   default: { $SINK }
-  rival-pool: { $SINK }
+  rival-pool: { $SINK, senderDomains: [rival.example] }
 quotas: { accounts: { outlet: { messages: 1/day } } }
 """);
     customers = new Customers(node);
