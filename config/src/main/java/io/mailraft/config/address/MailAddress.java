@@ -44,6 +44,18 @@ public record MailAddress(String localPart, String domain, String text) {
         });
   }
 
+  /**
+   * Returns whether an unquoted word of a display name is another address than that of its mailbox.
+   * Such a word can be a recipient before a missing comma.
+   */
+  public static boolean isOtherAddress(String word, String address) {
+    int at = word.indexOf('@');
+    return at > 0
+        && word.indexOf('.', at) > 0
+        && of(word).isPresent()
+        && !key(word).equals(key(address));
+  }
+
   private static Optional<SmtpPath> path(String text) {
     String bracketed = "<" + text.strip() + ">";
     return bracketed.startsWith("<@") // A source route exists only in SMTP.

@@ -1,5 +1,7 @@
 package io.mailraft.config.address;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -47,6 +49,8 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
       return Optional.empty();
     }
     StringBuilder address = new StringBuilder("<");
+    List<String> words = new ArrayList<>();
+    int nameWords = 0;
     int depth = 0;
     boolean isComplete = false;
     boolean hasSeparator = false;
@@ -58,7 +62,10 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
         isComplete = true;
         if (--depth == 0) {
           int end = start + token.end();
+          List<String> name = words.subList(0, nameWords);
           return parse(address.append('>').toString(), 0)
+              .filter(path ->
+                  name.stream().noneMatch(word -> MailAddress.isOtherAddress(word, path.address)))
               .map(path -> new SmtpPath(path.address, path.hasDomain, path.needsUtf8, end));
         }
       } else if (token.kind() == FieldTokenizer.Kind.COMMENT) {
@@ -74,7 +81,11 @@ public record SmtpPath(String address, boolean hasDomain, boolean needsUtf8, int
       } else if (token.isAnyOf("<")) {
         depth++;
         address.setLength(1);
+        nameWords = words.size();
       } else {
+        if (token.kind() == FieldTokenizer.Kind.WORD) {
+          words.add(token.text());
+        }
         hasSeparator |= token.isAnyOf(",;");
         address.append(text, start + token.start(), start + token.end());
       }

@@ -22,18 +22,28 @@ final class AddressReader {
 
   private final JsonReader reader;
   private final AddressLimit limit;
+  private final boolean hasRecipients;
   private final List<NamedAddress> result = new ArrayList<>();
 
-  private AddressReader(JsonReader reader, AddressLimit limit) {
+  private AddressReader(JsonReader reader, AddressLimit limit, boolean hasRecipients) {
+    this.hasRecipients = hasRecipients;
     this.reader = reader;
     this.limit = limit;
   }
 
   /** Reads the current value. */
   static List<NamedAddress> read(JsonReader reader, AddressLimit limit) throws IOException {
-    AddressReader addressReader = new AddressReader(reader, limit);
-    addressReader.value(0);
-    return addressReader.result;
+    return new AddressReader(reader, limit, false).read();
+  }
+
+  /** Reads the current value, whose addresses get the mail. */
+  static List<NamedAddress> recipients(JsonReader reader, AddressLimit limit) throws IOException {
+    return new AddressReader(reader, limit, true).read();
+  }
+
+  private List<NamedAddress> read() throws IOException {
+    value(0);
+    return result;
   }
 
   private void value(int depth) throws IOException {
@@ -43,7 +53,8 @@ final class AddressReader {
     switch (reader.token()) {
       case VALUE_STRING ->
           result.addAll(
-              AddressList.parse(reader.path(), reader.text().string(LIST_CHARS_MAX), limit));
+              AddressList.parse(
+                  reader.path(), reader.text().string(LIST_CHARS_MAX), limit, hasRecipients));
       case START_OBJECT -> object();
       case START_ARRAY -> {
         if (depth > 1) {

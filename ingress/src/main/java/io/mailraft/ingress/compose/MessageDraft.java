@@ -7,6 +7,7 @@ import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.address.NamedAddress;
 import io.mailraft.mail.header.HeaderField;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderWriter;
 import io.mailraft.mail.header.MessageDate;
 import io.mailraft.mail.header.ProviderField;
@@ -233,7 +234,9 @@ public final class MessageDraft {
       List<NamedAddress> addresses, boolean hasField, HeaderField header, AddressLimit limit)
       throws InputException {
     if (!hasField) {
-      addresses.addAll(AddressList.parse(header.path(), header.value(), limit));
+      addresses.addAll(
+          AddressList.parse(
+              header.path(), header.value(), limit, HeaderFields.hasRecipients(header.name())));
     }
   }
 

@@ -9,6 +9,7 @@ import io.mailraft.mail.address.Mailbox;
 import io.mailraft.mail.address.MailboxGroup;
 import io.mailraft.mail.address.NamedAddress;
 import io.mailraft.mail.header.HeaderField;
+import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.SubjectText;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.runtime.memory.HeapReservation;
@@ -74,7 +75,13 @@ public final class MessageDraftBuilder {
 
   /** Adds a list of addresses, which can be empty. */
   public void addresses(AddressField field, FieldValue list) throws IOException {
-    addresses(field).addAll(AddressList.parse(list.path(), addressList(list, heap), limit));
+    addresses(field)
+        .addAll(
+            AddressList.parse(
+                list.path(),
+                addressList(list, heap),
+                limit,
+                HeaderFields.hasRecipients(field.name())));
   }
 
   /** Adds an address. */

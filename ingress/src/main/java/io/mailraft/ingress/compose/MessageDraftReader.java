@@ -147,9 +147,9 @@ public final class MessageDraftReader {
     switch (extras.standardName(name)) {
       case "from" -> draft.from = AddressReader.read(reader, limit);
       case "sender" -> draft.sender = AddressReader.read(reader, limit);
-      case "to" -> draft.to = AddressReader.read(reader, limit);
-      case "cc" -> draft.cc = AddressReader.read(reader, limit);
-      case "bcc" -> draft.bcc = AddressReader.read(reader, limit);
+      case "to" -> draft.to = AddressReader.recipients(reader, limit);
+      case "cc" -> draft.cc = AddressReader.recipients(reader, limit);
+      case "bcc" -> draft.bcc = AddressReader.recipients(reader, limit);
       case "replyTo" -> draft.replyTo = AddressReader.read(reader, limit);
       case "subject" -> draft.subject = value(SUBJECT_CHARS_MAX);
       case "text" -> draft.text = parts.textOrPart();
@@ -262,7 +262,7 @@ public final class MessageDraftReader {
       reader.next();
       switch (field) {
         case "from" -> draft.envelopeSender = reversePath();
-        case "to", "cc", "bcc" -> draft.envelopeTo.addAll(AddressReader.read(reader, limit));
+        case "to", "cc", "bcc" -> draft.envelopeTo.addAll(AddressReader.recipients(reader, limit));
         default ->
             throw reader.invalid("unknown field; an envelope has the fields from, to, cc and bcc");
       }

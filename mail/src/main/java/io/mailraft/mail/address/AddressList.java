@@ -2,6 +2,7 @@ package io.mailraft.mail.address;
 
 import io.mailraft.config.address.FieldTokenizer;
 import io.mailraft.config.address.FieldTokenizer.Kind;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import java.util.ArrayList;
@@ -26,8 +27,10 @@ public final class AddressList {
   private final String text;
   private final AddressLimit limit;
   private final FieldTokenizer token;
+  private final boolean hasRecipients;
 
-  private AddressList(String path, String text, AddressLimit limit) {
+  private AddressList(String path, String text, AddressLimit limit, boolean hasRecipients) {
+    this.hasRecipients = hasRecipients;
     this.path = path;
     this.text = text;
     this.limit = limit;
@@ -55,10 +58,20 @@ public final class AddressList {
    */
   public static List<NamedAddress> parse(String path, String text, AddressLimit limit)
       throws InputException {
+    return parse(path, text, limit, false);
+  }
 
+  /**
+   * Like {@link #parse(String, String, AddressLimit)}.
+   *
+   * @param hasRecipients whether the addresses get the mail. A name must then quote another
+   *     address, because this can be a recipient before a missing comma
+   */
+  public static List<NamedAddress> parse(
+      String path, String text, AddressLimit limit, boolean hasRecipients) throws InputException {
     String unfolded = unfold(text);
     HeaderEncoder.check(path, unfolded, Integer.MAX_VALUE);
-    return new AddressList(path, unfolded, limit).list(false);
+    return new AddressList(path, unfolded, limit, hasRecipients).list(false);
   }
 
   /** Replaces line breaks between addresses, or within a folded field. No others are allowed. */
@@ -103,6 +116,7 @@ public final class AddressList {
   private static final class Item {
     private final StringBuilder name = new StringBuilder();
     private final StringBuilder comment = new StringBuilder();
+    private final List<String> unquotedWithAt = new ArrayList<>(0);
     private int words;
     private boolean pendingSpace;
 
@@ -147,6 +161,9 @@ public final class AddressList {
         item.space();
       } else {
         item.word(token.content());
+        if (hasRecipients && token.kind() == Kind.WORD && token.text().contains("@")) {
+          item.unquotedWithAt.add(token.text());
+        }
       }
     }
     String address = text.substring(start, token.start()).strip();
@@ -194,7 +211,15 @@ public final class AddressList {
     }
     limit.count(path);
     String name = named.name.isEmpty() ? named.comment.toString() : named.name.toString();
-    return Mailbox.of(path, name.strip(), address.toString().strip());
+    Mailbox mailbox = Mailbox.of(path, name.strip(), address.toString().strip());
+    for (String word : named.unquotedWithAt) {
+      if (MailAddress.isOtherAddress(word, mailbox.address())) {
+        throw InputException.field(
+            path,
+            "put a comma after " + InputException.quoted(word) + ", or quotes around the name");
+      }
+    }
+    return mailbox;
   }
 
   private MailboxGroup group(Item named) throws InputException {

@@ -34,7 +34,7 @@ final class BrokenSectionCheck {
     NONE,
     /** The rest of one line of the section, after a CR without LF. */
     LINE,
-    /** The empty lines with which the content begins. */
+    /** Lines without text at the end of the section. */
     EMPTY_LINES,
     /** All lines before the next empty one. */
     PARAGRAPH
@@ -49,7 +49,7 @@ final class BrokenSectionCheck {
   private final StringBuilder name = new StringBuilder(0);
 
   private boolean nameEnded;
-  private boolean lineHasText;
+  private boolean lineIsEmpty = true;
 
   /** Makes each early end of the section a fault. */
   void makeStrict() {
@@ -64,8 +64,7 @@ final class BrokenSectionCheck {
   /** Processes an empty line before the first field. */
   void onMissingSection(int line) {
     onEarlyEnd(
-        "line " + line + " is empty, so the message has no header section; begin it with a field",
-        Search.EMPTY_LINES);
+        "line " + line + " is empty, so the message has no header section; begin it with a field");
   }
 
   /**
@@ -78,7 +77,7 @@ final class BrokenSectionCheck {
         previous.isEmpty()
             ? "begin the message with a field like From, without indentation"
             : "indent the further lines of a field, and put an empty line before the text";
-    onEarlyEnd("line " + line + " is not a header field; " + advice, Search.PARAGRAPH);
+    onEarlyEnd("line " + line + " is not a header field; " + advice);
     previous
         .filter(field -> isPrivate(field.name()) && isContinued(field, text))
         .ifPresent(field -> refuse("a part of " + field.name()));
@@ -91,9 +90,9 @@ final class BrokenSectionCheck {
         || VALUE_SYNTAX.matchesAnyOf(new String(nextLine, StandardCharsets.ISO_8859_1));
   }
 
-  private void onEarlyEnd(String reason, Search next) {
+  private void onEarlyEnd(String reason) {
     cause = reason;
-    search = next;
+    search = Search.EMPTY_LINES;
     beginLine();
     if (strict) {
       fault = fault.or(() -> Optional.of(reason));
@@ -150,18 +149,20 @@ final class BrokenSectionCheck {
     for (int i = from; i < to && search != Search.NONE; i++) {
       byte b = bytes[i];
       if (b == '\n') {
-        if (search == Search.LINE || (search == Search.PARAGRAPH && !lineHasText)) {
+        if (search == Search.LINE || (search == Search.PARAGRAPH && lineIsEmpty)) {
           search = Search.NONE;
         }
         beginLine();
-      } else if (b <= 0 || b > ' ') {
-        onText(b);
+      } else if (b != '\r') {
+        lineIsEmpty = false;
+        if (b <= 0 || b > ' ') {
+          onText(b);
+        }
       }
     }
   }
 
   private void onText(byte b) {
-    lineHasText = true;
     if (search == Search.EMPTY_LINES) {
       search = Search.PARAGRAPH;
     }
@@ -182,7 +183,7 @@ final class BrokenSectionCheck {
   private void beginLine() {
     name.setLength(0);
     nameEnded = false;
-    lineHasText = false;
+    lineIsEmpty = true;
   }
 
   private static boolean isPrivate(String name) {

@@ -217,11 +217,16 @@ public final class HeaderFields implements Iterable<HeaderFields.Field> {
     List<Mailbox> mailboxes = new ArrayList<>();
     for (Field field : this) {
       if (field.hasName(name)) {
-        AddressList.parse("the header " + field.name(), field.value(), limit)
+        AddressList.parse("the header " + field.name(), field.value(), limit, hasRecipients(name))
             .forEach(address -> mailboxes.addAll(address.mailboxes()));
       }
     }
     return mailboxes;
+  }
+
+  /** Returns whether the field with this name lists recipients. */
+  public static boolean hasRecipients(String name) {
+    return List.of("to", "cc", "bcc").contains(AsciiCase.lower(name));
   }
 
   /** Returns the addresses in all fields with a name; none if one of these fields is invalid. */

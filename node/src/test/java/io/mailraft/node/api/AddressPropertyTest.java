@@ -235,6 +235,20 @@ class AddressPropertyTest {
   }
 
   @Test
+  void a_recipient_before_a_missing_comma_does_not_become_a_name() throws Exception {
+    String text = "ann@example.net Bob <bob@example.net>";
+    for (Map.Entry<String, Way> way : ways.entrySet()) {
+      assertThat(way.getValue().accepts(SENDER, text, "comma")).as(way.getKey()).isFalse();
+    }
+    String request =
+        """
+        {'from': 'ann@example.net via Shop <shop@example.com>',
+         'to': 'Bob@example.net <bob@example.net>, Eve @ home <eve@example.net>'}
+        """;
+    assertThat(node.http().post("/v1/messages", request).statusCode()).isEqualTo(202);
+  }
+
+  @Test
   void a_name_without_brackets_gets_an_error_that_asks_for_them() {
     assertThat(
             node.http()

@@ -281,6 +281,13 @@ class HeaderSectionTest {
     }
   }
 
+  @Test
+  void a_line_of_white_space_does_not_hide_a_private_field() throws Exception {
+    for (String start : List.of(" \r\n", "\t\r\n\r\n", "\f\r\n", "one\r\n \r\n")) {
+      assertRefused(Way.DATA, send(Way.DATA, start + FROM + BCC + BODY), "line 1");
+    }
+  }
+
   @ParameterizedTest
   @MethodSource("rawWays")
   void only_smtp_takes_text_without_a_header_section(Way way) throws Exception {
@@ -336,7 +343,11 @@ class HeaderSectionTest {
     assertThat(
             delivered(
                 sendFields(
-                    way, "X-Mailgun-Variables", "[no JSON", "X-Mailgun-Tag", "t".repeat(65))))
+                    way,
+                    "X-Mailgun-Variables",
+                    way == Way.MAILGUN ? "{}" : "[no JSON",
+                    "X-Mailgun-Tag",
+                    "t".repeat(65))))
         .doesNotContain("X-Mailgun");
   }
 

@@ -545,6 +545,7 @@ class MailgunMessagesTest {
     "h:X-Mailgun-Recipient-Variables, {}, 'h:X-Mailgun-Recipient-Variables: is not supported'",
     "h:Content-Type, text/html, 'h:Content-Type: the header Content-Type is generated'",
     "attachment, text, 'attachment: must be a file'",
+    "h:X-Mailgun-Variables, [], 'h:X-Mailgun-Variables: must be a JSON object'",
     "colour, red, 'colour: is not a supported field'",
     "cc, john doe@example.net, 'cc: '"
   })

@@ -88,7 +88,7 @@ record BatchRecipient(Mailbox mailbox, String written, String key, Optional<IOEx
     }
     String written = written(item);
     try {
-      return AddressList.parse(MessageForm.TO, item, AddressLimit.unreserved()).stream()
+      return AddressList.parse(MessageForm.TO, item, AddressLimit.unreserved(), true).stream()
           .flatMap(named -> named.mailboxes().stream())
           .map(mailbox -> new BatchRecipient(mailbox, written, mailbox.address(), Optional.empty()))
           .toList();

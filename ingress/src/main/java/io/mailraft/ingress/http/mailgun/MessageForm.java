@@ -10,6 +10,8 @@ import io.mailraft.ingress.compose.MessageDraftBuilder.TextType;
 import io.mailraft.ingress.compose.content.FieldValue;
 import io.mailraft.ingress.compose.content.PartContent;
 import io.mailraft.ingress.http.form.FormField;
+import io.mailraft.ingress.submission.OptionsBuilder;
+import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.ProviderField;
@@ -18,6 +20,7 @@ import io.mailraft.runtime.task.Turn;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -222,6 +225,14 @@ final class MessageForm {
       MessageDraftBuilder draft, String name, FieldValue field, HeapReservation heap)
       throws IOException {
     String value = field.string(HeaderField.VALUE_CHARS_MAX, heap);
+    // The client has named the field, so it expects the values in its events.
+    if (ProviderField.of(name).equals(Optional.of(ProviderField.VARIABLES))
+        && !value.isBlank()
+        && OptionsBuilder.parseMetadata(value).isEmpty()) {
+      throw InputException.field(
+          field.path(),
+          "must be a JSON object of at most " + SubmissionOptions.METADATA_BYTES_MAX + " bytes");
+    }
     boolean isUnsubscribe = AsciiCase.equal(name, "list-unsubscribe");
     draft.header(field.path(), name, isUnsubscribe ? withoutMailgunLinks(value) : value);
   }

@@ -44,7 +44,7 @@ public final class HeaderEnvelope {
     this.names = names;
     this.sender = from.isPresent() ? Optional.of(reversePath(from.get())) : Optional.empty();
     for (String list : to) {
-      AddressList.parse(names.to(), list, limit)
+      AddressList.parse(names.to(), list, limit, true)
           .forEach(namedAddress -> recipients.addAll(namedAddress.mailboxes()));
     }
     if (!to.isEmpty() && recipients.isEmpty()) {
