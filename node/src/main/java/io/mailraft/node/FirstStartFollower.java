@@ -36,6 +36,7 @@ final class FirstStartFollower implements SettingsFollower.Cluster {
   private List<Object> compared = List.of();
   private Map<String, String> record;
   private Map<String, String> stored;
+  private String nodeOptions = "";
   private boolean hasWarned;
 
   FirstStartFollower(LoadedConfig loaded, Queue queue) throws IOException {
@@ -71,6 +72,12 @@ final class FirstStartFollower implements SettingsFollower.Cluster {
           return null;
         })
         .completeOnTimeout(null, INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  /** Sets the end of a proposed command that selects this node. */
+  synchronized void setNodeOptions(String options) {
+    nodeOptions = options;
+    compared = List.of();
   }
 
   @Override
@@ -124,7 +131,7 @@ final class FirstStartFollower implements SettingsFollower.Cluster {
     previous.put(FirstStartSettings.DOCUMENT, document.yaml());
     FirstStartSettings settings =
         new FirstStartSettings(
-            loaded, previous, queue.members().current(), queue.members().shards(), "");
+            loaded, previous, queue.members().current(), queue.members().shards(), nodeOptions);
     record = settings.record();
     last = Optional.of(settings);
   }

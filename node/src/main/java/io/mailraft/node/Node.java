@@ -547,8 +547,11 @@ public final class Node implements AutoCloseable {
    *
    * @param sources the sources of this node's settings
    * @param restartAdvice how the operator restarts this node
+   * @param nodeOptions end of a proposed command that selects this node; can be empty
    */
-  public void follow(ConfigSources sources, String restartAdvice) throws IOException {
+  public void follow(ConfigSources sources, String restartAdvice, String nodeOptions)
+      throws IOException {
+    firstStart.setNodeOptions(nodeOptions);
     FileWatcher.Reload reload = () -> queue.peerCertificates().orElseThrow().reload();
     config.cluster().tls().ifPresent(files -> settings.followCertificates(files, reload));
     settings.follow(sources, loaded, restartAdvice, queue.joined());

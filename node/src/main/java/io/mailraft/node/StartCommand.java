@@ -115,7 +115,7 @@ final class StartCommand extends LocalCommand {
             logs,
             onFailure);
     PrintStream stdout = CrashMarker.install(config.node().dataDir(), out);
-    node.follow(sources(), restartAdvice());
+    node.follow(sources(), restartAdvice(), nodeOptions());
     FatalErrorHandler uncaught = new FatalErrorHandler(onFailure);
     Thread.setDefaultUncaughtExceptionHandler(uncaught);
     AtomicInteger status = new AtomicInteger(OK);

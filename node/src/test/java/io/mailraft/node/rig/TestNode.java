@@ -256,7 +256,7 @@ public final class TestNode implements AutoCloseable {
     ConfigSources sources = ConfigSources.of(Optional.of(directory.resolve("mailraft.yaml")));
     loaded = ConfigLoader.load(sources);
     openNode();
-    instance().follow(sources, "restart it");
+    instance().follow(sources, "restart it", "");
     start();
   }
 

@@ -220,7 +220,7 @@ class NodeSettingsTest {
     Await.until(
         TIMEOUT,
         "the removal is a problem",
-        () -> command("status").contains("--patch '{mailerDaemon: null}'"));
+        () -> command("status").contains("--patch '{mailerDaemon: null}' -d " + directory));
     assertThat(command("config", "apply", "--patch", "{mailerDaemon: null}")).contains("applied");
     assertThat(command("config", "get")).doesNotContain("mailerDaemon");
   }
