@@ -42,11 +42,11 @@ final class PrivateNetworkProblem {
                 "Mail waits for hosts in private networks: "
                     + hosts
                     + (more > 0 ? " and " + more + " more" : ""))
-            .setCause("their addresses are not in delivery.allowedNetworks")
+            .setCause("at the last attempt, their addresses were not in delivery.allowedNetworks")
             .setRemedy(
                 "if the hosts are yours, add their networks to delivery.allowedNetworks in"
-                    + " mailraft.yaml, and restart each node; the log has the addresses (host"
-                    + " refused). Otherwise, cancel the mail, or let it expire")
+                    + " mailraft.yaml, restart each node, and run \"mailraft message retry --category routing_dns --reason TEXT\"."
+                    + " The log has the addresses (host refused). Otherwise, cancel the mail, or let it expire")
             .setDeliveries(waitingByHost.values().stream().mapToLong(Long::longValue).sum())
             .build());
   }

@@ -39,7 +39,7 @@ public enum RefusalCause {
           "outboundspam*",
           "bad outbound sender",
           "domain|account * not allowed to send",
-          "unpaid|billing|payment|invoice");
+          "unpaid|billing|payment|invoice|trial");
 
   private static final List<Phrase> SOME_ACCOUNT =
       phrases(
@@ -51,7 +51,8 @@ public enum RefusalCause {
 
   /** Words with which a refusal of a recipient turns to the client's right to send. */
   private static final List<Phrase> CLIENT =
-      phrases("authenticated user|account", "relay|relaying * denied|permitted|allowed|prohibited");
+      phrases(
+          "authenticated user|account|as", "relay|relaying * denied|permitted|allowed|prohibited");
 
   /** Without these words, spam or a virus can be the reason for a block of all mail. */
   private static final List<Phrase> THIS_MESSAGE =

@@ -57,6 +57,8 @@ final class RefusalCauseTest {
           UNKNOWN | 554 5.7.1 Service unavailable; blocked due to spam
           UNKNOWN | 554 Message rejected: virus scanner unavailable
           UNKNOWN | 550 5.7.1 Authenticated user does not exist
+          ACCOUNT | 550 5.2.1 The user you are authenticated as is disabled
+          ACCOUNT | 554 5.6.0 Trial expired
           UNKNOWN | 550 5.1.2 <bob@example.net> relay not permitted
           UNKNOWN | 552 No
           UNKNOWN | 554 Transaction failed

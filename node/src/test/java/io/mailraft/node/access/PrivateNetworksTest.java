@@ -42,6 +42,8 @@ class PrivateNetworksTest {
           .singleElement()
           .asString()
           .contains(SETTING);
+      // The remedy retries this category.
+      assertThat(node.timeline(id)).contains("routing_dns");
       assertThat(node.http().delete("/v1/messages/" + id).statusCode()).isEqualTo(200);
       node.awaitNoProblem("private-network");
 
