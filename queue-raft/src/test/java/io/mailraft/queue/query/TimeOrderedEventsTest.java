@@ -55,8 +55,12 @@ class TimeOrderedEventsTest {
         "the end of all messages",
         () ->
             ids.stream()
-                .allMatch(
-                    id -> queue.history().message(id).orElseThrow().endedMillis().isPresent()));
+                .allMatch(id ->
+                    queue
+                        .history()
+                        .message(id)
+                        .filter(found -> found.endedMillis().isPresent())
+                        .isPresent()));
   }
 
   /** Returns a time after all events so far. */
@@ -96,13 +100,15 @@ class TimeOrderedEventsTest {
       String stopped = cluster.leader("shard-0");
       Queue queue = cluster.queue(cluster.notLeading("shard-0"));
       List<MessageId> ids = new ArrayList<>();
-      for (int i = 0; i < 12; i++) {
+      for (int i = 0; i < 12 || ids.stream().map(MessageId::shard).distinct().count() < 3; i++) {
         if (i == 6) {
           awaitEnd(queue, ids);
           cluster.stop(stopped);
         }
-        ids.add(submit(queue, "blog", 150));
-        var _ = submit(queue, "bank", 20);
+        // A node prefers the shards that it leads.
+        Queue leader = cluster.queue(cluster.leader("shard-" + i % 3));
+        ids.add(submit(leader, "blog", 150));
+        var _ = submit(leader, "bank", 20);
       }
       awaitEnd(queue, ids);
       long end = later(cluster);
