@@ -103,6 +103,7 @@
             <environment>
               <PATH>/usr/lib/mailraft:/usr/lib/mailraft/runtime/bin:/usr/bin</PATH>
               <HOME>/var/lib/mailraft</HOME>
+              <LANG>C.UTF-8</LANG>
             </environment>
             <labels>
               <org.opencontainers.image.title>Mailraft</org.opencontainers.image.title>

@@ -27,6 +27,7 @@ import io.mailraft.config.problem.SourceLines;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.yaml.YamlDocument;
 import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.runtime.shell.LocaleText;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -49,6 +50,13 @@ public final class ConfigLoader {
    *     variable, and the expected value
    */
   public static LoadedConfig load(ConfigSources sources) throws ConfigException {
+    Optional<String> loss =
+        EnvironmentSettings.select(sources.environment()).entrySet().stream()
+            .flatMap(each -> LocaleText.problem(each.getKey(), each.getValue()).stream())
+            .findFirst();
+    if (loss.isPresent()) {
+      throw new ConfigException(loss.get());
+    }
     SourceLines lines = new SourceLines();
     ConfigProblems problems = new ConfigProblems(lines);
     Optional<Node> merged = sources.merge(lines, problems);

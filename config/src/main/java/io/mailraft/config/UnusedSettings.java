@@ -1,12 +1,15 @@
 package io.mailraft.config;
 
+import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.problem.IneffectiveSetting;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.config.problem.Suggestion;
 import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.value.Cidr;
 import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -66,6 +69,40 @@ public final class UnusedSettings {
     }
     if (config.cluster().tls().filter(files -> !files.issued()).isPresent()) {
       key("cluster.secretFile", "the nodes use certificates", "remove cluster.tls");
+    }
+    config.delivery().allowedNetworks().forEach(this::allowedNetwork);
+    anonymousRights(config.http());
+  }
+
+  private void allowedNetwork(Cidr allowed) {
+    InetAddress first = allowed.network();
+    if (first.isLoopbackAddress() || first.isLinkLocalAddress()) {
+      key(
+          "delivery.allowedNetworks",
+          "MX records never lead to " + allowed,
+          "send this mail through a zone with a fixed host: mailraft config edit");
+    } else if (loaded.config().delivery().refusedNetworks().stream()
+        .anyMatch(refused -> refused.contains(first) && refused.prefix() <= allowed.prefix())) {
+      key(
+          "delivery.allowedNetworks",
+          allowed + " is in delivery.refusedNetworks",
+          "remove the refused network; private networks are closed without it");
+    }
+  }
+
+  /** The packages set {@code loopbackRights: [send]}, and the setup adds required accounts. */
+  private void anonymousRights(HttpConfig http) {
+    if (http.anonymousScope() != HttpConfig.AnonymousScope.ALL) {
+      return;
+    }
+    if (http.auth().required() && !http.anonymous().isEmpty()) {
+      key("http.anonymous", "all clients need an account", "set http.auth.required: false");
+    }
+    if (loaded
+        .given("http.loopbackRights")
+        .filter(set -> !set.value().equals("[send]"))
+        .isPresent()) {
+      key("http.loopbackRights", "http.anonymous replaces it", "remove http.anonymous");
     }
   }
 

@@ -264,4 +264,37 @@ final class ConfigSourcesTest {
         .hasSize(remedy == null ? 0 : 1)
         .allSatisfy(setting -> assertThat(setting.text()).startsWith(name).endsWith(remedy));
   }
+
+  @Test
+  void a_variable_that_has_lost_characters_in_the_locale_is_refused() throws Exception {
+    Files.writeString(file, "");
+    assertRefused(
+        Map.of("MAILRAFT_CONFIG_SMTP_POSTMASTER", "j\ufffd\ufffdrgen@example.com"),
+        "MAILRAFT_CONFIG_SMTP_POSTMASTER has characters that are invalid in the locale; write it"
+            + " in UTF-8, and set LC_ALL=C.UTF-8");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          delivery: { allowedNetworks: [10.1.2.0/24], refusedNetworks: [10.0.0.0/8] } | 10.1.2.0/24 is in delivery.refusedNetworks
+          delivery: { allowedNetworks: [10.0.0.0/8], refusedNetworks: [10.0.0.0/24] } |
+          delivery: { allowedNetworks: [127.0.0.0/8] }                                | never lead to 127.0.0.0/8
+          delivery: { allowedNetworks: ["fe80::/64"] }                                | never lead to fe80:
+          delivery: { allowedNetworks: [0.0.0.0/0, "::/0"] }                          |
+          http: { anonymous: [send], loopbackRights: [send, read] }                   | http.anonymous replaces it
+          http: { anonymous: [], loopbackRights: [send] }                             |
+          http: { anonymous: [send, read], auth: { required: true } }                 | all clients need an account
+          http: { anonymous: [], auth: { required: true } }                           |
+          http: { loopbackRights: [send, read], auth: { required: true } }            |
+          """)
+  void a_permission_that_another_key_cancels_has_no_effect(String yaml, @Nullable String reason)
+      throws Exception {
+    ConfigSources sources = new ConfigSources(Optional.of(Files.writeString(file, yaml)), Map.of());
+    assertThat(UnusedSettings.of(sources, ConfigLoader.load(sources)))
+        .hasSize(reason == null ? 0 : 1)
+        .allSatisfy(setting -> assertThat(setting.reason()).contains(reason));
+  }
 }

@@ -63,6 +63,7 @@ public enum Prerequisite {
   ROOT("root", "is_root"),
   RSPAMD("rspamd", "has rspamd"),
   SASL("sasl2-bin and libsasl2-modules", "has saslpasswd2"),
+  SCRIPT("bsdutils", "has script"),
   /** A shell counts as foreign, because its script can start any program. */
   SHELL("bash", "has bash"),
   SOCKS_PROXIES("dante-server and microsocks", "has danted microsocks"),

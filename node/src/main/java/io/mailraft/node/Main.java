@@ -5,7 +5,7 @@ import io.mailraft.config.problem.ConfigException;
 import io.mailraft.mail.header.MailLibrary;
 import io.mailraft.queue.raft.member.RemovedNodeException;
 import io.mailraft.queue.store.StoreException;
-import io.mailraft.runtime.shell.CommandArguments;
+import io.mailraft.runtime.shell.LocaleText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ public final class Main {
       out.println("mailraft " + Version.text());
       return LocalCommand.OK;
     }
-    Optional<String> problem = CommandArguments.problem(args);
+    Optional<String> problem = LocaleText.problemOfArguments(args);
     if (problem.isPresent()) {
       err.println("mailraft: " + problem.get());
       return LocalCommand.USAGE;

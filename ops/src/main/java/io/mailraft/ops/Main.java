@@ -45,7 +45,7 @@ import io.mailraft.ops.message.SuspendCommand;
 import io.mailraft.ops.message.WebhookCommand;
 import io.mailraft.ops.setup.SetupCommand;
 import io.mailraft.runtime.file.FileErrors;
-import io.mailraft.runtime.shell.CommandArguments;
+import io.mailraft.runtime.shell.LocaleText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
@@ -192,7 +192,7 @@ public final class Main {
   }
 
   public static int run(PrintWriter out, PrintWriter err, Ansi ansi, String... args) {
-    Optional<String> problem = CommandArguments.problem(args);
+    Optional<String> problem = LocaleText.problemOfArguments(args);
     if (problem.isPresent()) {
       err.println("mailraft: " + problem.get());
       return ExitStatus.USAGE;

@@ -26,6 +26,7 @@ import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.file.TextFiles;
 import io.mailraft.runtime.flow.Priority;
+import io.mailraft.runtime.shell.LocaleText;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.Console;
 import java.io.IOException;
@@ -133,6 +134,10 @@ public final class AccountCommand extends AdminCommand {
       if (!first.equals(prompt(terminal.get(), "Repeat password: "))) {
         throw invalid("the passwords do not match");
       }
+      LocaleText.problem("the password", first)
+          .ifPresent(problem -> {
+            throw invalid(problem);
+          });
       return nonEmpty(first);
     }
     try {

@@ -16,6 +16,7 @@ import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.file.TextFiles;
+import io.mailraft.runtime.shell.LocaleText;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
@@ -99,6 +100,10 @@ public final class SecretCommand extends AdminCommand {
         if (typed == null) {
           return ByteString.EMPTY;
         }
+        LocaleText.problem("the secret", CharBuffer.wrap(typed))
+            .ifPresent(problem -> {
+              throw invalid(problem);
+            });
         ByteString value =
             ByteString.copyFrom(StandardCharsets.UTF_8.encode(CharBuffer.wrap(typed)));
         Arrays.fill(typed, ' ');

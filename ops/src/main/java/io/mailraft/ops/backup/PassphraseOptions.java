@@ -3,6 +3,7 @@ package io.mailraft.ops.backup;
 import io.mailraft.ops.command.Terminal;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.file.TextFiles;
+import io.mailraft.runtime.shell.LocaleText;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,6 +45,12 @@ final class PassphraseOptions {
     if (passphrase.filter(text -> text.length() < CHARS_MIN).isPresent()) {
       throw usage("the passphrase is too short; use at least " + CHARS_MIN + " characters");
     }
+    passphrase
+        .filter(_ -> asks)
+        .flatMap(text -> LocaleText.problem("the passphrase", text))
+        .ifPresent(problem -> {
+          throw usage(problem);
+        });
     if (asks && !passphrase.equals(Optional.of(normalize(ask("Repeat passphrase: "))))) {
       throw usage("the passphrases do not match");
     }
