@@ -257,7 +257,7 @@ class CommandsTest {
       client.ask("RCPT TO:<a@example.net, Bob <b@example.net>>", "501 5.1.3 ");
       client.ask("RCPT TO:<b b@example.net>", "501 5.1.3 ");
       client.ask("RCPT TO:<root>", "250 2.1.5 ");
-      client.ask("RCPT TO:<a@nowhere.example>", "550 5.1.2 ");
+      client.ask("RCPT TO:<a@192.0.2.1>", "550 5.1.2 ");
       client.ask("RCPT TO:<a@example.net> FOO=bar", "555 5.5.4 ");
       client.ask("RCPT TO:<a@example.net>x", "501 5.5.2 ");
       client.ask("RCPT TO:<" + "a".repeat(310) + "@example.net>", "501 5.1.3 ");

@@ -6,12 +6,12 @@ import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -68,7 +68,7 @@ final class Listener implements AutoCloseable {
                 settings.heap,
                 settings.hooks,
                 uploads),
-            Listener::domain,
+            new FailingDomains(),
             events,
             settings.security,
             settings.connectionsThatFitHeap);
@@ -80,14 +80,15 @@ final class Listener implements AutoCloseable {
     return new ZoneDecision(name, RoutingRule.DEFAULT, "", List.of());
   }
 
-  private static Optional<String> domain(String recipient) {
-    String domain = recipient.substring(recipient.lastIndexOf('@') + 1);
-    if (domain.equals("throws.example")) {
-      throw new IllegalStateException("secret detail");
+  /** Accepts all recipients, but fails with those of one domain. */
+  private static final class FailingDomains implements RecipientDomains {
+    @Override
+    public Optional<Refusal> refusal(String recipient, InetAddress client) {
+      if (recipient.endsWith("@throws.example")) {
+        throw new IllegalStateException("secret detail");
+      }
+      return Optional.empty();
     }
-    return domain.equals("nowhere.example")
-        ? Optional.empty()
-        : Optional.of(domain.toLowerCase(Locale.ROOT));
   }
 
   /** Connects. Does not read the banner. */

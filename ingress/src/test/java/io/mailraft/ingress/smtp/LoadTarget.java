@@ -9,7 +9,6 @@ import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.auth.ListenerSecurity;
 import java.io.IOException;
 import java.time.InstantSource;
-import java.util.Optional;
 
 /**
  * Listener with a queue that discards all messages, for load from another process: {@code
@@ -32,7 +31,7 @@ final class LoadTarget {
                 InstantSource.system(),
                 new HeapBudget(HeapShare.SUBMISSIONS),
                 () -> HookChain.NONE),
-            recipient -> Optional.of(recipient.substring(recipient.lastIndexOf('@') + 1)),
+            RecipientDomains.ALL,
             new RecordedEvents(false),
             ListenerSecurity.NONE,
             Integer.MAX_VALUE)) {
