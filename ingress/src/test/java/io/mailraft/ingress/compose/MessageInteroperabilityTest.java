@@ -138,7 +138,7 @@ class MessageInteroperabilityTest {
               + " b', 'X-True': true, 'X-Float': 1.5, 'X-Made': {'prepared': true, 'value':"
               + " '\u00e4 b'}}, 'subject': 'a\\nb'",
           "'text': 'a', 'headers': [{'key': 'Cc', 'value': [{'name': 'C', 'address':"
-              + " 'c@b.example'}]}], 'replyTo': 'J\u00fcrgen M j@a.example'",
+              + " 'c@b.example'}]}], 'replyTo': 'J\u00fcrgen M <j@a.example>'",
           "'text': 'a', 'cc': ['a..b@b.example', 'bounces+u=b.example@c.example'], 'messageId':"
               + " '<order-17@a.example>', 'date': 'Sat Jan 31 2026 12:00:00 GMT+0100 (CET)'",
           "'raw': 'From: s@a.example\\r"

@@ -30,6 +30,7 @@ import io.mailraft.testkit.SesSigner;
 import io.mailraft.testkit.cluster.Await;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -370,6 +371,18 @@ class SesKeysTest {
     assertThat(result(signed(key, "GET", ACCOUNT, body.substring(1)))).isEqualTo("200");
   }
 
+  /** Sends the head of a request, and keeps the connection open without the body. */
+  private void stall(Closer connections, String head) {
+    try {
+      connections
+          .register(new Socket(InetAddress.getLoopbackAddress(), node.http().port()))
+          .getOutputStream()
+          .write(head.getBytes(StandardCharsets.US_ASCII));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   @Test
   void i13_a_client_has_few_large_bodies_before_their_check() throws Exception {
     SesSigner key = customer(account("uploads"), Role.SEND);
@@ -383,13 +396,17 @@ class SesKeysTest {
     head.append("Content-Length: " + BODY_BYTES_MAX + "\r\n\r\n");
     try (Closer stalled = Closer.create()) {
       for (int count = 0; count < 40; count++) {
-        stalled
-            .register(new Socket(InetAddress.getLoopbackAddress(), node.http().port()))
-            .getOutputStream()
-            .write(head.toString().getBytes(StandardCharsets.US_ASCII));
+        stall(stalled, head.toString());
       }
 
-      Await.until(TIMEOUT, "the limit", () -> result(large).equals("429 TooManyRequestsException"));
+      Await.until(
+          TIMEOUT,
+          "the limit",
+          () -> {
+            // The previous check can have held the last permit when the other requests arrived.
+            stall(stalled, head.toString());
+            return result(large).equals("429 TooManyRequestsException");
+          });
       assertThat(result(call(key, "GET", ACCOUNT))).isEqualTo("200");
     }
     Await.until(TIMEOUT, "the permits are free", () -> result(large).equals("200"));
