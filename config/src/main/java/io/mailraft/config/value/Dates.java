@@ -25,6 +25,7 @@ import java.util.Objects;
  */
 public final class Dates {
   private static final int CHARS_MAX = 100;
+  private static final CharMatcher BLANK = CharMatcher.anyOf(" \t");
 
   /** The names of RFC 5322 4.3, and UTC. Other names stand for several zones. */
   private static final Map<String, String> ZONES =
@@ -43,24 +44,27 @@ public final class Dates {
 
   /** In lenient mode, this pattern also reads minutes, with or without a colon. */
   private static final DateTimeFormatter OFFSET =
-      strict(builder().appendPattern("[ ]").parseLenient().appendOffset("+HH", "Z"));
+      strict(builder().parseLenient().appendOffset("+HH", "Z"));
 
-  private static final DateTimeFormatter ISO_TIME =
-      strict(
-          builder()
-              .appendPattern("['T'][ ]")
-              .append(DateTimeFormatter.ISO_LOCAL_TIME)
-              .appendOptional(OFFSET));
+  private static final DateTimeFormatter SPACED_OFFSET =
+      strict(builder().appendPattern("[ ]").append(OFFSET));
 
   private static final List<DateTimeFormatter> FORMATS =
       List.of(
-          strict(builder().append(DateTimeFormatter.ISO_LOCAL_DATE).appendOptional(ISO_TIME)),
+          strict(builder().append(DateTimeFormatter.ISO_LOCAL_DATE_TIME).appendOptional(OFFSET)),
+          strict(
+              builder()
+                  .append(DateTimeFormatter.ISO_LOCAL_DATE)
+                  .optionalStart()
+                  .appendLiteral(' ')
+                  .append(DateTimeFormatter.ISO_LOCAL_TIME)
+                  .appendOptional(SPACED_OFFSET)),
           strict(
               builder()
                   .appendPattern("[EEE[,][ ]]d MMM ")
                   .appendValueReduced(ChronoField.YEAR, 2, 4, 1950)
                   .appendPattern(" H:mm[:ss]")
-                  .appendOptional(OFFSET)),
+                  .appendOptional(SPACED_OFFSET)),
           strict(builder().appendPattern("EEE MMM d uuuu HH:mm:ss 'GMT'").append(OFFSET)));
 
   private Dates() {}
@@ -117,8 +121,8 @@ public final class Dates {
   }
 
   private static TemporalAccessor parse(String text) {
-    String date =
-        withOffset(CharMatcher.whitespace().trimAndCollapseFrom(withoutComment(text.strip()), ' '));
+    String unfolded = text.strip().replace("\r\n ", " ").replace("\r\n\t", " ");
+    String date = withOffset(BLANK.trimAndCollapseFrom(withoutComment(unfolded), ' '));
     if (date.length() <= CHARS_MAX) {
       for (DateTimeFormatter format : FORMATS) {
         ParsePosition position = new ParsePosition(0);
