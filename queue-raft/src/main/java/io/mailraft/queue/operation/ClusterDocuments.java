@@ -11,6 +11,7 @@ import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.BusyException;
 import io.mailraft.queue.raft.OlderNodeException;
+import io.mailraft.queue.replica.CommittedChanges;
 import io.mailraft.queue.replica.LeaderClient;
 import java.time.Duration;
 import java.util.List;
@@ -112,9 +113,17 @@ public final class ClusterDocuments {
    *     applied later
    */
   public OptionalLong replace(Change change, Duration timeout) throws QueueException {
-    return client.decide(record(change), timeout) instanceof ApplyResult.Accepted accepted
-        ? OptionalLong.of(accepted.value())
-        : OptionalLong.empty();
+    // The record is accepted only if this version is still the current one.
+    ClusterDocument before = version(change.expectedVersion()).orElseGet(this::present);
+    if (!(client.decide(record(change), timeout) instanceof ApplyResult.Accepted accepted)) {
+      return OptionalLong.empty();
+    }
+    CommittedChanges.Document replaced =
+        new CommittedChanges.Document(
+            new CommittedChanges.Version(before.yaml(), before.reroutes()),
+            new CommittedChanges.Version(change.yaml(), change.reroutes()));
+    CommittedChanges.current().ifPresent(call -> call.add(replaced));
+    return OptionalLong.of(accepted.value());
   }
 
   /**

@@ -116,8 +116,15 @@ public final class KeyValueStore {
             .addAllChanges(changes)
             .build();
     check(write);
-    return client.decide(Record.newBuilder().setWriteEntries(write).build(), TIMEOUT)
-        instanceof ApplyResult.Accepted;
+    Optional<CommittedChanges> recorded = CommittedChanges.current();
+    List<CommittedChanges.Entry> entries =
+        recorded.isPresent() ? CommittedChanges.of(changes, client.group().view()) : List.of();
+    if (client.decide(Record.newBuilder().setWriteEntries(write).build(), TIMEOUT)
+        instanceof ApplyResult.Accepted) {
+      recorded.ifPresent(call -> entries.forEach(call::add));
+      return true;
+    }
+    return false;
   }
 
   /**
