@@ -40,6 +40,7 @@ import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.raft.Formats;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.Account;
@@ -435,6 +436,7 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
         () ->
             WhoAmIResponse.newBuilder()
                 .setName(Caller.current().name())
+                .setFormatLevel(Formats.LEVEL)
                 .addAllRoles(Caller.current().roles().stream().sorted().toList())
                 .setSessionUntilMillis(
                     ConsoleSessions.Session.of(ServiceRequestContext.current())

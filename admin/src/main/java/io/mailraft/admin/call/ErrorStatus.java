@@ -93,6 +93,7 @@ public final class ErrorStatus {
       case UNKNOWN -> Status.NOT_FOUND;
       case FORBIDDEN -> Status.PERMISSION_DENIED;
       case EXISTS -> Status.ALREADY_EXISTS;
+      case CHANGED -> Status.ABORTED;
       case LIMIT -> Status.RESOURCE_EXHAUSTED;
     };
   }

@@ -51,7 +51,10 @@ public final class QuotaRpc {
         accounts.get().collect(Collectors.toMap(Account::name, Account::id, (first, _) -> first));
     List<QuotaUsage> usages =
         name.isEmpty()
-            ? QuotaUsage.all(table, quotas, now, USAGES_MAX + 1)
+            ? QuotaUsage.all(table, quotas, now)
+                .filter(usage -> !isOfRemovedAccount(usage.counter(), ids))
+                .limit(USAGES_MAX + 1)
+                .toList()
             : QuotaUsage.of(
                 table, quotas, name, ids.getOrDefault(name, AccountIds.unverified(name)), now);
     QuotaResponse.Builder response =
@@ -69,6 +72,12 @@ public final class QuotaRpc {
                     .setUsed(usage.used())
                     .setUntilMillis(usage.untilMillis())));
     return response.build();
+  }
+
+  private static boolean isOfRemovedAccount(QuotaCounter counter, Map<String, String> ids) {
+    return counter.scope() != QuotaCounter.Scope.DOMAIN
+        && counter.key().indexOf(':') > 0
+        && !counter.key().equals(ids.get(counter.owner()));
   }
 
   /**

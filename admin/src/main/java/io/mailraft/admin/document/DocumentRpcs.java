@@ -112,7 +112,11 @@ public final class DocumentRpcs {
     String name = request.getName().isEmpty() ? "cluster document" : request.getName();
     checkText("name", name, 1, NAME_CHARS_MAX);
     checkText("author", request.getAuthor(), 1, AUTHOR_CHARS_MAX);
-    checkText("comment", request.getComment(), 0, COMMENT_CHARS_MAX);
+    checkText(
+        request.getReason().isEmpty() ? "comment" : "reason",
+        reason(request),
+        0,
+        COMMENT_CHARS_MAX);
     ClusterDocumentYaml.Parsed next;
     try {
       next =
@@ -233,7 +237,7 @@ public final class DocumentRpcs {
             .addAllWarnings(ChangeSafety.withoutReporters(next.settings()));
     ClusterDocuments.Change change =
         new ClusterDocuments.Change(
-            present.version(), next.body(), request.getAuthor(), request.getComment(), reroutes);
+            present.version(), next.body(), request.getAuthor(), reason(request), reroutes);
     if (changed && request.getDryRun()) {
       documents.check(change);
     } else if (changed) {
@@ -529,6 +533,16 @@ public final class DocumentRpcs {
 
   private static String title(long version) {
     return "cluster document " + version;
+  }
+
+  private static String reason(ApplyDocumentRequest request) {
+    if (request.getReason().isEmpty()) {
+      return request.getComment();
+    }
+    if (!request.getComment().isEmpty() && !request.getComment().equals(request.getReason())) {
+      throw new IllegalArgumentException("reason and comment differ; give only the reason");
+    }
+    return request.getReason();
   }
 
   private static void checkText(String field, String text, int min, int max) {

@@ -24,6 +24,20 @@ public final class AdminRefusedException extends AdminException {
     this.reason = reason;
   }
 
+  /**
+   * Returns the refusal of a command to send a request to a node of an earlier release.
+   *
+   * @param consequence what the node would do, like {@code would share the domain}
+   */
+  public static AdminRefusedException olderNode(String consequence) {
+    return new AdminRefusedException(
+        Reason.STATE,
+        "nothing was changed, because this node runs an older version, which "
+            + consequence
+            + "; finish its upgrade, or use an upgraded node",
+        Status.FAILED_PRECONDITION.asException());
+  }
+
   public Reason reason() {
     return reason;
   }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.base.Ascii;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -58,10 +59,11 @@ public final class JsonMessages implements GrpcJsonMarshaller {
             Objects.requireNonNull(((PrototypeMarshaller<T>) marshaller).getMessagePrototype());
     Message.Builder message = prototype.newBuilderForType();
     String body = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-    try (JsonParser json = JSON.createParser(body)) {
+    try (JsonParser json = JSON.createParser(body.toCharArray())) {
       json.nextToken();
-      checkNumbers(json, prototype.getDescriptorForType());
-      JsonFormat.parser().merge(body, message);
+      char[] text = body.toCharArray();
+      prepareObject(json, prototype.getDescriptorForType(), text);
+      JsonFormat.parser().merge(new String(text), message);
     } catch (JsonProcessingException e) {
       throw Status.INVALID_ARGUMENT
           .withDescription("invalid request: " + e.getOriginalMessage())
@@ -77,8 +79,11 @@ public final class JsonMessages implements GrpcJsonMarshaller {
   /**
    * Checks the numbers of the object at which the parser is (I13). The library computes with them
    * on the event loop, and needs minutes for a long number or a large exponent, also in quotes.
+   *
+   * @param text copy of the body, in which values of enums are changed to upper case
    */
-  private static void checkNumbers(JsonParser json, Descriptor type) throws IOException {
+  private static void prepareObject(JsonParser json, Descriptor type, char[] text)
+      throws IOException {
     while (json.nextToken() == JsonToken.FIELD_NAME) {
       String name = json.currentName();
       Optional<FieldDescriptor> field =
@@ -89,22 +94,23 @@ public final class JsonMessages implements GrpcJsonMarshaller {
                   .findFirst();
       json.nextToken();
       if (field.isPresent()) {
-        checkValue(json, field.get());
+        prepareValue(json, field.get(), text);
       } else {
         json.skipChildren(); // The library refuses the name.
       }
     }
   }
 
-  private static void checkValue(JsonParser json, FieldDescriptor field) throws IOException {
+  private static void prepareValue(JsonParser json, FieldDescriptor field, char[] text)
+      throws IOException {
     JavaType type = field.getJavaType();
     if (json.hasToken(JsonToken.START_ARRAY)) {
       // The library takes an array of one element also for a single value.
       while (json.nextToken() != JsonToken.END_ARRAY) {
-        checkValue(json, field);
+        prepareValue(json, field, text);
       }
     } else if (type == JavaType.MESSAGE && json.hasToken(JsonToken.START_OBJECT)) {
-      checkNumbers(json, field.getMessageType());
+      prepareObject(json, field.getMessageType(), text);
     } else if (json.hasToken(JsonToken.START_OBJECT)) {
       json.skipChildren();
     } else if (NUMBERS.contains(type) && !isShortNumber(json.getText(), type)) {
@@ -112,6 +118,15 @@ public final class JsonMessages implements GrpcJsonMarshaller {
           json,
           "%s: expected at most %d characters, and an exponent of at most %d"
               .formatted(field.getJsonName(), NUMBER_CHARS_MAX, EXPONENT_CHARS_MAX));
+    } else if (type == JavaType.ENUM && json.hasToken(JsonToken.VALUE_STRING)) {
+      // Commands and guides write "manage", and the library knows only "MANAGE".
+      String given = json.getText();
+      String name = Ascii.toUpperCase(given);
+      int start = (int) json.currentTokenLocation().getCharOffset() + 1;
+      if (field.getEnumType().findValueByName(name) != null
+          && given.equals(String.valueOf(text, start, given.length()))) {
+        name.getChars(0, name.length(), text, start);
+      }
     }
   }
 

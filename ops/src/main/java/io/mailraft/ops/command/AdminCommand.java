@@ -2,8 +2,11 @@ package io.mailraft.ops.command;
 
 import com.google.protobuf.MessageOrBuilder;
 import io.grpc.MethodDescriptor;
+import io.mailraft.api.admin.AccountsGrpc;
+import io.mailraft.api.admin.WhoAmIRequest;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.api.client.AdminException;
+import io.mailraft.api.client.AdminRefusedException;
 import java.io.PrintWriter;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
@@ -100,6 +103,19 @@ public abstract class AdminCommand extends BaseCommand {
    */
   public final <Q, R> R rpc(MethodDescriptor<Q, R> method, Q request) throws AdminException {
     return client().call(method, request, timeout());
+  }
+
+  /**
+   * Refuses a node whose program would ignore a field of a request, or lacks its method.
+   *
+   * @param level format level of the release that has added the field or method
+   * @param consequence what an older node would do, like {@code would share the domain}
+   */
+  public final void requireNode(int level, String consequence) throws AdminException {
+    if (rpc(AccountsGrpc.getWhoAmIMethod(), WhoAmIRequest.getDefaultInstance()).getFormatLevel()
+        < level) {
+      throw AdminRefusedException.olderNode(consequence);
+    }
   }
 
   /** Prints a response as JSON if that was requested, and otherwise as text. */

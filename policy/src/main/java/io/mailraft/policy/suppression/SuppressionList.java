@@ -460,6 +460,40 @@ public final class SuppressionList implements KeyValueTable.Listener {
     return page.size() < limit ? "" : page.getLast().key();
   }
 
+  /** Returns the ids of the accounts that have or had entries. */
+  public Stream<String> accounts() {
+    return entries.all(COUNTS, "").map(row -> accountOf(row.key()));
+  }
+
+  /**
+   * Deletes a part of the entries of a removed account.
+   *
+   * @return false if the account has further entries
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public boolean removeAccount(String account) throws QueueException {
+    String prefix = key(account, "");
+    lockWriter();
+    try {
+      entries.commit(() -> {
+        Optional<Row<Long>> count = entries.get(COUNTS, prefix);
+        List<EntryChange> removals =
+            entries.list(NAMESPACE, prefix, "", WRITE_ENTRIES_MAX).stream()
+                .map(Row::deletion)
+                .toList();
+        if (removals.size() < WRITE_ENTRIES_MAX) {
+          return Stream.concat(removals.stream(), count.map(Row::deletion).stream()).toList();
+        }
+        Counts counts = new Counts();
+        counts.add(account, -removals.size());
+        return counts.with(removals);
+      });
+    } finally {
+      writer.unlock();
+    }
+    return entries.get(COUNTS, prefix).isEmpty();
+  }
+
   private static Optional<String> problem(Suppression entry, String address) {
     for (String text : List.of(entry.getAccount(), entry.getReason(), entry.getSource())) {
       if (text.chars().anyMatch(Character::isISOControl)) {

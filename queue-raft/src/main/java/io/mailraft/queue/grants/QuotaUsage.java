@@ -66,19 +66,13 @@ public record QuotaUsage(QuotaCounter counter, long limit, long used, long until
         .toList();
   }
 
-  /**
-   * Returns the quotas that are in use.
-   *
-   * @param most maximum number of quotas
-   */
-  public static List<QuotaUsage> all(QuotaTable table, Quotas quotas, long millis, int most) {
+  /** Returns the quotas that are in use. */
+  public static Stream<QuotaUsage> all(QuotaTable table, Quotas quotas, long millis) {
     return table.rows().keySet().stream()
         .sorted()
         .flatMap(name -> QuotaCounter.parse(name).stream())
         .flatMap(counter -> usage(table, quotas, counter, millis).stream())
-        .filter(usage -> usage.used() > 0)
-        .limit(most)
-        .toList();
+        .filter(usage -> usage.used() > 0);
   }
 
   private static Optional<QuotaUsage> usage(

@@ -39,9 +39,16 @@ public record AccountDirectory(
 
   private boolean isUnknown(String id) {
     // An id without a colon can belong to the users file or a hook, which have no own zones.
-    return !isRead.getAsBoolean()
-        || (id.indexOf(':') > 0
-            && idOfName.apply(AccountIds.name(id)).filter(id::equals).isEmpty());
+    return !isRead.getAsBoolean() || isMissing(id);
+  }
+
+  private boolean isMissing(String id) {
+    return id.indexOf(':') > 0 && idOfName.apply(AccountIds.name(id)).filter(id::equals).isEmpty();
+  }
+
+  /** Returns whether the account with an id was removed, or is hidden by one of the cluster. */
+  public boolean isGone(String id) {
+    return isRead.getAsBoolean() && (isMissing(id) || isReplaced(id));
   }
 
   /**

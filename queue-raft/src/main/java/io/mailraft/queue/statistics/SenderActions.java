@@ -115,8 +115,8 @@ public final class SenderActions implements KeyValueTable.Listener {
   }
 
   /**
-   * Sets the accounts. Removed ones whose name another account has get no action: suspensions refer
-   * to the name, so they would hit the new account.
+   * Sets the accounts. Removed ones get no action: suspensions refer to the name, so they would hit
+   * a later account.
    */
   public void useAccounts(AccountDirectory directory) {
     accounts = directory;
@@ -251,7 +251,7 @@ public final class SenderActions implements KeyValueTable.Listener {
         }
       });
       for (Violation violation : rates.violations(check, last)) {
-        if (!accounts.isReplaced(violation.account()) && room-- > 0) {
+        if (!accounts.isGone(violation.account()) && room-- > 0) {
           StoredSenderAction action = started(rule, violation);
           long revision =
               Optional.ofNullable(stored.get(key(action))).map(Row::revision).orElse(0L);
@@ -341,8 +341,7 @@ public final class SenderActions implements KeyValueTable.Listener {
     } else if (ownZone(action).isPresent()) {
       return Optional.of("the account has its own zone");
     }
-    return Optional.of("its account was removed")
-        .filter(_ -> accounts.isReplaced(action.getAccount()));
+    return Optional.of("its account was removed").filter(_ -> accounts.isGone(action.getAccount()));
   }
 
   private void close(StoredSenderAction action, String why, SenderRates rates, long now)

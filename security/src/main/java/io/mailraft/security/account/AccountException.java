@@ -17,6 +17,8 @@ public final class AccountException extends Exception {
     FORBIDDEN,
     /** The account exists already. */
     EXISTS,
+    /** The object has changed since the caller has read it. */
+    CHANGED,
     /** The cluster or account has as many accounts, keys or sessions as possible. */
     LIMIT
   }

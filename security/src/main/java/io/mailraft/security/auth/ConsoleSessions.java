@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Replicated sessions of the web console. Each node accepts them. A session has the present rights
@@ -413,6 +414,24 @@ public final class ConsoleSessions {
       markEnded(key);
     }
     return new Ended(sessions.size(), logins.size());
+  }
+
+  /**
+   * Deletes the sessions and login links of a removed account, so that they do not count for a
+   * later account with its name.
+   *
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public void removeAccount(String name) throws QueueException {
+    Predicate<StoredSession> orphan =
+        session -> session.getAccount().equals(name) && account(session).isEmpty();
+    entries.deleteUnchanged(
+        Stream.concat(
+            entries
+                .all(LOGINS, "")
+                .filter(row -> orphan.test(row.value().getSession()))
+                .map(Row::deletion),
+            entries.all(SESSIONS, "").filter(row -> orphan.test(row.value())).map(Row::deletion)));
   }
 
   private boolean isOpen(StoredSession session) {

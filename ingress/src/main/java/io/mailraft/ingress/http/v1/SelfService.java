@@ -147,6 +147,7 @@ public final class SelfService {
           case FORBIDDEN -> new ApiException(HttpStatus.FORBIDDEN, "Forbidden", message);
           case UNKNOWN -> new ApiException(HttpStatus.NOT_FOUND, "NotFound", message);
           case EXISTS -> new ApiException(HttpStatus.CONFLICT, "Exists", message);
+          case CHANGED -> new ApiException(HttpStatus.CONFLICT, "Changed", message);
           case LIMIT -> new ApiException(HttpStatus.CONFLICT, "LimitReached", message);
         };
     error.initCause(cause);
