@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Suggestions for misspelled keys, commands and options. */
+/** Suggestions for misspelled keys, commands, options and names. */
 public final class Suggestion {
   private static final int TYPED_CHARS_MAX = 64;
 
@@ -12,9 +12,13 @@ public final class Suggestion {
 
   /** Returns the most similar known word, or all known words if none is similar. */
   public static String text(String typed, Collection<String> known) {
+    return question(typed, known).orElseGet(() -> "known here: " + String.join(", ", known));
+  }
+
+  /** Returns a question with the most similar known word; empty if none is similar. */
+  static Optional<String> question(String typed, Collection<String> known) {
     return nearest(typed, known, Math.clamp(typed.length() / 3, 1, 3))
-        .map(word -> "did you mean " + word + "?")
-        .orElseGet(() -> "known here: " + String.join(", ", known));
+        .map(word -> "did you mean " + word + "?");
   }
 
   /** Returns the known word that differs from a long word by at most two typing errors. */
@@ -23,18 +27,23 @@ public final class Suggestion {
   }
 
   private static Optional<String> nearest(String typed, Collection<String> known, int distanceMax) {
-    String nearest = "";
-    int nearestDistance = Integer.MAX_VALUE;
-    if (typed.length() <= TYPED_CHARS_MAX) {
-      for (String word : known) {
-        int distance = distance(typed.toLowerCase(Locale.ROOT), word.toLowerCase(Locale.ROOT));
-        if (distance < nearestDistance) {
-          nearest = word;
-          nearestDistance = distance;
+    String lower = typed.toLowerCase(Locale.ROOT);
+    // A long word gets a suggestion only for another case, which costs no table of distances.
+    int limit = typed.length() > TYPED_CHARS_MAX ? 0 : distanceMax;
+    Optional<String> nearest = Optional.empty();
+    for (String word : known) {
+      if (word.equalsIgnoreCase(typed)) {
+        return Optional.of(word);
+      }
+      if (limit > 0 && Math.abs(word.length() - typed.length()) <= limit) {
+        int distance = distance(lower, word.toLowerCase(Locale.ROOT));
+        if (distance <= limit) {
+          nearest = Optional.of(word);
+          limit = distance - 1;
         }
       }
     }
-    return nearestDistance <= distanceMax ? Optional.of(nearest) : Optional.empty();
+    return nearest;
   }
 
   /** Returns the Damerau-Levenshtein distance of two words. */

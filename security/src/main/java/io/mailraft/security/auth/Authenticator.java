@@ -199,6 +199,23 @@ public final class Authenticator implements AutoCloseable {
             .filter(account -> cluster.find(account.name()).isEmpty()));
   }
 
+  /** Returns the names of {@link #accounts}. */
+  public List<String> names() {
+    return accounts().map(Account::name).toList();
+  }
+
+  /**
+   * Returns whether an account can have a name. If a hook checks logins, each name is possible,
+   * because a hook cannot list its accounts.
+   */
+  public boolean mayExist(String name) {
+    return cluster.find(name).isPresent()
+        || isInUsersFile(name)
+        || !isReady()
+        || !plugins.isReady()
+        || plugins.exist();
+  }
+
   /** Returns whether the users file has an account, which one of the cluster may hide. */
   public boolean isInUsersFile(String name) {
     return users.flatMap(file -> file.find(name)).isPresent();
