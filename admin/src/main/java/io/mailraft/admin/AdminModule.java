@@ -130,7 +130,8 @@ public final class AdminModule {
     this.backupHistory =
         new BackupHistory(queue.entries(), security.domains().store(), context.metrics());
     this.openId = new OpenIdClient(context.httpClients(), security.secrets());
-    this.acmeOrders = new AcmeOrders(queue, security.secrets(), context.httpClients());
+    this.acmeOrders =
+        new AcmeOrders(context.config(), queue, security.secrets(), context.httpClients());
     this.clusterNotices =
         new ClusterNotices(version, queue, policy.access().authenticator()::accounts);
   }

@@ -95,8 +95,8 @@ final class CertificateService extends CertificatesGrpc.CertificatesImplBase {
           if (!orders.request(request.getOnlyIfNeeded())) {
             throw error(
                 Status.FAILED_PRECONDITION,
-                "the cluster document has no section acme; renew certificate files with the program"
-                    + " that has created them");
+                "the cluster orders no certificate, because no section acme accepts the terms of an"
+                    + " authority; renew certificate files with the program that has created them");
           }
           return RenewCertificateResponse.getDefaultInstance();
         });

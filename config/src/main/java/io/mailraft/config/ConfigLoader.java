@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.config.document.ClusterDocumentReader;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.node.AccessConfig;
@@ -113,6 +114,7 @@ public final class ConfigLoader {
 
   static LoadedConfig read(YamlSection root) {
     YamlSection nodeSection = root.section("node");
+    Optional<AcmeSettings> acme = AcmeSettings.readOfNode(nodeSection);
     NodeConfig node = ClusterReader.node(nodeSection);
     ClusterConfig cluster = ClusterReader.cluster(root.section("cluster"), node);
     if (nodeSection.isValid("id") && !cluster.peers().containsKey(node.id())) {
@@ -126,8 +128,7 @@ public final class ConfigLoader {
     DeliveryConfig delivery = DeliveryReader.delivery(root.section("delivery"));
     List<SmtpConfig> smtp =
         ListenerReader.smtp(root, access.usersFile().isPresent(), delivery.helo());
-    Optional<SmtpConfig> reportListener =
-        ListenerReader.reportListener(root, smtp.getFirst().hostname());
+    Optional<SmtpConfig> reportListener = ListenerReader.reportListener(root, smtp.getFirst());
     HttpConfig http =
         ListenerReader.http(root.section("http"), access.usersFile().isPresent(), smtp);
     Optional<HttpConfig> consoleListener = ListenerReader.consoleListener(root, http);
@@ -156,6 +157,7 @@ public final class ConfigLoader {
             metrics,
             unsubscribeListener,
             acmeListener,
+            acme,
             admin,
             dns,
             document,

@@ -31,7 +31,7 @@ final class ListenAddresses {
         });
   }
 
-  /** Omits the listener for ACME, because it is bound only if the cluster document needs it. */
+  /** Omits the listener for ACME, because it is bound only if the cluster needs it. */
   private static Map<String, HostPort> byKey(LoadedConfig loaded) {
     MailraftConfig config = loaded.config();
     Map<String, HostPort> all = new LinkedHashMap<>();

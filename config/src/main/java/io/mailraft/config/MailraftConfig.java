@@ -1,5 +1,6 @@
 package io.mailraft.config;
 
+import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.AdminConfig;
@@ -35,8 +36,9 @@ import java.util.Optional;
  *     http}
  * @param metrics listener for metrics and health checks
  * @param unsubscribeListener public listener for one-click unsubscriptions
- * @param acmeListener address for the challenges of ACME; bound only while the cluster document has
- *     the section {@code acme}
+ * @param acmeListener address for the challenges of ACME; bound only while the cluster orders its
+ *     certificate
+ * @param acme {@code node.acme}: the authority if the cluster document names none
  * @param admin gRPC admin listener
  * @param dns name servers
  * @param document initial cluster document
@@ -56,6 +58,7 @@ public record MailraftConfig(
     Optional<MetricsConfig> metrics,
     Optional<UnsubscribeListenerConfig> unsubscribeListener,
     HostPort acmeListener,
+    Optional<AcmeSettings> acme,
     AdminConfig admin,
     DnsConfig dns,
     ClusterDocumentSettings document,

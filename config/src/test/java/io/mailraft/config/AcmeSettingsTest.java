@@ -38,8 +38,8 @@ class AcmeSettingsTest {
       textBlock =
           """
           acme: { names: [a.example.com] }                       | set acceptTerms: true
-          acme: { acceptTerms: true }                            | acme.names: missing
-          acme: { names: [], acceptTerms: true }                 | acme.names: missing
+          node: { acme: { email: a@example.com } }               | set acceptTerms: true
+          node: { acme: { names: [a.example.com] } }             | node.acme.names: unknown key
           acme: { names: ["*.example.com"], acceptTerms: true }  | a wildcard needs certificate files
           acme: { names: [192.0.2.1], acceptTerms: true }        | is not a host name
           acme: { names: [localhost], acceptTerms: true }        | is not a host name

@@ -238,7 +238,8 @@ public final class Node implements AutoCloseable {
             context, security, policy, feedback, delivery, probes, Version.text(), sinkNotice());
 
     this.acmeListener =
-        new AcmeListener(config.acmeListener(), queue::settings, security.acme()::challenges);
+        new AcmeListener(
+            config.acmeListener(), security.acme()::isEnabled, security.acme()::challenges);
     context.health().add("acme-certificate", security.acme()::check);
     context.health().add("acme-listener", acmeListener::check);
     this.nodeMetrics = new NodeMetrics(metrics, queue, delivery::sites, logs::dropped, clock);

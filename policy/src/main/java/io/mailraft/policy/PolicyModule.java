@@ -1,5 +1,6 @@
 package io.mailraft.policy;
 
+import io.mailraft.config.ListenerHostName;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.feedback.SuppressionSettings;
@@ -29,6 +30,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.auth.AccessControl;
+import io.mailraft.security.auth.HostNameCheck;
 import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -100,6 +102,17 @@ public final class PolicyModule implements AutoCloseable {
             context.tasks(),
             context.clock());
     context.health().add("access-files", access::checkFiles);
+    context
+        .health()
+        .add(
+            "host-names",
+            findings ->
+                HostNameCheck.check(
+                    ListenerHostName.all(
+                        config, queue.settings().orElse(ClusterDocumentSettings.NONE)),
+                    access.identities(),
+                    security.acme()::remedy,
+                    findings));
     this.suppressionList =
         new SuppressionList(queue.entries(), this::suppressionSettings, context.clock());
     queue.entries().onChange(SuppressionList.NAMESPACE, suppressionList);

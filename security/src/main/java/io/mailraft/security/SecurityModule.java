@@ -1,7 +1,6 @@
 package io.mailraft.security;
 
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.delivery.Claim;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.control.NodeRecord;
@@ -66,11 +65,7 @@ public final class SecurityModule {
             store, new DkimKeys(secretsKey, agreement, store, clock), queue::settings, clock);
     this.providedKeys = new ProvidedKeys(secretsKey, agreement, queue.entries(), clock);
     this.feedbackIds = new FeedbackIds(queue::settings, secrets);
-    this.acme =
-        new AcmeFollower(
-            queue,
-            secrets,
-            config.tlsListeners().getOrDefault(new ListenerCertificate.Acme(), List.of()));
+    this.acme = new AcmeFollower(config, queue, secrets);
     this.joins = new NodeJoins(config, queue, secretsKey, agreement);
   }
 

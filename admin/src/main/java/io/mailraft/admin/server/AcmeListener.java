@@ -4,8 +4,6 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.Server;
-import io.mailraft.config.document.ClusterDocumentSettings;
-import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
@@ -20,14 +18,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listener for the challenges of ACME (RFC 8555 8.3). It is bound only while the cluster document
- * has the section {@code acme}. A failure to bind is a problem, and does not stop the node.
- * Thread-safe.
+ * Listener for the challenges of ACME (RFC 8555 8.3). It is bound only while the cluster orders its
+ * certificate. A failure to bind is a problem, and does not stop the node. Thread-safe.
  */
 public final class AcmeListener {
   private static final Logger LOG = LoggerFactory.getLogger(AcmeListener.class);
@@ -38,7 +36,7 @@ public final class AcmeListener {
   private static final Duration FREE_MIN = Duration.ofMinutes(1);
 
   private final HostPort address;
-  private final CurrentSettings settings;
+  private final BooleanSupplier isNeeded;
   private final Supplier<Map<String, String>> challenges;
   private volatile Optional<String> failure = Optional.empty();
   private Optional<Server> server = Optional.empty();
@@ -49,19 +47,19 @@ public final class AcmeListener {
    * @param challenges returns the key authorizations by token; must not block
    */
   public AcmeListener(
-      HostPort address, CurrentSettings settings, Supplier<Map<String, String>> challenges) {
+      HostPort address, BooleanSupplier isNeeded, Supplier<Map<String, String>> challenges) {
     this.address = address;
-    this.settings = settings;
+    this.isNeeded = isNeeded;
     this.challenges = challenges;
   }
 
   /**
-   * Binds or releases the address, as the cluster document requires.
+   * Binds or releases the address, as the cluster requires.
    *
    * @param servers the other listeners, which limit the connections of clients together
    */
   public synchronized void refresh(HttpServers servers) {
-    if (isClosed || settings.get().flatMap(ClusterDocumentSettings::acme).isEmpty()) {
+    if (isClosed || !isNeeded.getAsBoolean()) {
       var _ = release();
     } else if (server.isEmpty()) {
       try {

@@ -107,6 +107,7 @@ class HttpAuthenticatorTest {
                 false,
                 false,
                 Set.of("relay.example"),
+                List.of("relay.example"),
                 MessageLimits.DEFAULT,
                 Duration.ofMinutes(5),
                 Duration.ofHours(1)),

@@ -82,6 +82,7 @@ class HttpGuardTest {
             false,
             false,
             Set.of("relay.example"),
+            List.of("relay.example"),
             MessageLimits.DEFAULT,
             Duration.ofMinutes(5),
             Duration.ofHours(1)),

@@ -63,7 +63,7 @@ import java.util.stream.Stream;
  * @param senderRules what follows if the mail of an account harms the sources
  * @param deliveryLog files with all events
  * @param console how users sign in to the web console
- * @param acme certificate that the cluster orders; empty if it orders none
+ * @param acme authority and further names of the certificate that the cluster orders
  * @param untrustedAccounts whether accounts belong to strangers, so that stricter defaults apply
  */
 public record ClusterDocumentSettings(

@@ -23,6 +23,7 @@ import java.util.Set;
  * @param hideClientAddress whether the Received header of messages omits the address of the client
  * @param scheduleByDate whether a message with a Date in the future is sent at that time
  * @param names host names, in lower case, that clients without an account may use in the Host field
+ * @param givenNames those of the names that {@code http.names} lists
  * @param limits limits of each message
  * @param readTimeout longest time without data from the client of a request
  * @param dataTimeout longest time for the body of a request
@@ -39,6 +40,7 @@ public record HttpConfig(
     boolean hideClientAddress,
     boolean scheduleByDate,
     Set<String> names,
+    List<String> givenNames,
     MessageLimits limits,
     Duration readTimeout,
     Duration dataTimeout) {
@@ -86,6 +88,7 @@ public record HttpConfig(
         false,
         false,
         Set.of(),
+        List.of(),
         MessageLimits.DEFAULT,
         READ_TIMEOUT,
         DATA_TIMEOUT);

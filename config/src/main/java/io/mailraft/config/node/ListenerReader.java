@@ -52,12 +52,9 @@ public final class ListenerReader {
     List<Optional<String>> hostnames =
         sections.stream().map(section -> section.value("hostname", HostNames::parse)).toList();
     // The name of the machine is the last choice, because it is often unknown outside.
-    String publicName =
-        hostnames.stream()
-            .flatMap(Optional::stream)
-            .findFirst()
-            .or(() -> helo)
-            .orElseGet(LocalHostName::get);
+    Optional<String> givenName =
+        hostnames.stream().flatMap(Optional::stream).findFirst().or(() -> helo);
+    String publicName = givenName.orElseGet(LocalHostName::get);
     List<SmtpConfig> listeners = new ArrayList<>();
     Map<String, Integer> linesByName = new HashMap<>();
     for (YamlSection section : sections) {
@@ -65,7 +62,7 @@ public final class ListenerReader {
           section.has("hostname")
               ? hostnames.get(listeners.size()).orElse(publicName)
               : section.value("hostname", publicName, HostNames::parse);
-      SmtpConfig listener = smtpListener(section, accounts, hostname);
+      SmtpConfig listener = smtpListener(section, accounts, hostname, givenName.isEmpty());
       Integer firstLine = linesByName.putIfAbsent(listener.name(), section.line("name"));
       if (firstLine != null) {
         section.refuse(
@@ -80,7 +77,8 @@ public final class ListenerReader {
     return listeners;
   }
 
-  private static SmtpConfig smtpListener(YamlSection section, boolean accounts, String hostname) {
+  private static SmtpConfig smtpListener(
+      YamlSection section, boolean accounts, String hostname, boolean isDefaultHostname) {
     HostPort listen =
         section.value("listen", new HostPort("127.0.0.1", 2525), ListenerReader::listen);
     List<Cidr> allow = section.list("allow", List.of(), NETWORKS_MAX, Cidr::parse);
@@ -97,6 +95,7 @@ public final class ListenerReader {
             section.value("name", "feeder", ListenerReader::name),
             listen,
             hostname,
+            isDefaultHostname,
             section.value("postmaster", "postmaster@" + hostname, MailAddress::parseSetting),
             allow,
             proxies,
@@ -136,22 +135,23 @@ public final class ListenerReader {
    * Reads the listener for reports, which serves everyone but accepts only mail to signed return
    * paths.
    *
-   * @param publicName default of its host name
+   * @param first the first SMTP listener, whose host name is the default
    * @return empty if there is no such section
    */
-  public static Optional<SmtpConfig> reportListener(YamlSection root, String publicName) {
+  public static Optional<SmtpConfig> reportListener(YamlSection root, SmtpConfig first) {
     YamlSection section = root.section("reportListener");
     HostPort listen =
         section.value("listen", new HostPort("127.0.0.1", 2526), ListenerReader::listen);
     YamlSection tlsSection = section.section("tls");
     Optional<ListenerCertificate> tls = AccessReader.tls(section, tlsSection);
     tlsSection.end();
-    String hostname = section.value("hostname", publicName, HostNames::parse);
+    String hostname = section.value("hostname", first.hostname(), HostNames::parse);
     SmtpConfig listener =
         new SmtpConfig(
             SmtpConfig.REPORTS,
             listen,
             hostname,
+            first.isDefaultHostname() && !section.has("hostname"),
             "postmaster@" + hostname,
             section.list("allow", List.of(), NETWORKS_MAX, Cidr::parse),
             section.list("proxies", List.of(), NETWORKS_MAX, Cidr::parse),
@@ -201,6 +201,7 @@ public final class ListenerReader {
     ListenerAuth auth =
         AccessReader.auth(
             section, listen, local, listen.isLoopback(), allow, tls.isPresent(), accounts);
+    List<String> names = section.list("names", List.of(), NAMES_MAX, HostNames::parse);
     HttpConfig http =
         new HttpConfig(
             listen,
@@ -213,7 +214,8 @@ public final class ListenerReader {
             anonymousScope(section),
             section.flag("hideClientAddress", false),
             section.flag("scheduleByDate", false),
-            hostNames(section, smtp),
+            hostNames(names, smtp),
+            names,
             limits(section),
             section.duration("readTimeout", HttpConfig.READ_TIMEOUT, TIMEOUT_MIN, TIMEOUT_MAX),
             section.duration("dataTimeout", HttpConfig.DATA_TIMEOUT, TIMEOUT_MIN, TIMEOUT_MAX));
@@ -253,11 +255,11 @@ public final class ListenerReader {
   }
 
   /** Returns the names in {@code names}, this machine's name, and those of the SMTP listeners. */
-  private static Set<String> hostNames(YamlSection section, List<SmtpConfig> smtp) {
+  private static Set<String> hostNames(List<String> given, List<SmtpConfig> smtp) {
     Set<String> names = new HashSet<>();
     names.add(LocalHostName.get());
     smtp.forEach(listener -> names.add(listener.hostname()));
-    names.addAll(section.list("names", List.of(), NAMES_MAX, HostNames::parse));
+    names.addAll(given);
     return names.stream().map(AsciiCase::lower).collect(Collectors.toSet());
   }
 
@@ -301,6 +303,7 @@ public final class ListenerReader {
                 http.hideClientAddress(),
                 http.scheduleByDate(),
                 http.names(),
+                http.givenNames(),
                 http.limits(),
                 http.readTimeout(),
                 http.dataTimeout()))

@@ -13,6 +13,8 @@ import java.util.Optional;
  * @param name name in logs and metrics
  * @param listen address; an address beyond loopback requires {@code allow} or {@code auth}
  * @param hostname name in the banner and in the EHLO reply
+ * @param isDefaultHostname whether {@code hostname} is the name of the machine, because no setting
+ *     gives one
  * @param postmaster address for mail to {@code <Postmaster>} without a domain (RFC 5321 4.5.1)
  * @param allow networks whose clients may connect; empty allows all clients, which beyond loopback
  *     requires accounts
@@ -44,6 +46,7 @@ public record SmtpConfig(
     String name,
     HostPort listen,
     String hostname,
+    boolean isDefaultHostname,
     String postmaster,
     List<Cidr> allow,
     List<Cidr> proxies,

@@ -22,6 +22,7 @@ public final class DocumentKeys {
    */
   private static final Map<String, Integer> SINCE =
       Map.ofEntries(
+          Map.entry("acme=without names", 2),
           Map.entry("webhooks.endpoints.*.format=mailgun", 1),
           Map.entry("webhooks.endpoints.*.format=ses", 1));
 

@@ -154,6 +154,7 @@ final class ConfigMappingTest {
                 "submission",
                 new HostPort("0.0.0.0", 587),
                 "mx.example",
+                false,
                 "admin@example.com",
                 List.of(
                     Cidr.parse("192.0.2.0/24"),
@@ -193,6 +194,7 @@ final class ConfigMappingTest {
                 true,
                 true,
                 Set.of("relay.example", "mx.example", LocalHostName.get().toLowerCase(Locale.ROOT)),
+                List.of("Relay.example"),
                 new MessageLimits(2048, 3, 1004, 5120, 6, false),
                 Duration.ofMinutes(7),
                 Duration.ofHours(8)));

@@ -11,7 +11,7 @@ import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 
 /** DNS names of a certificate (RFC 6125, RFC 7672 3.2.3). */
-final class CertificateNames {
+public final class CertificateNames {
   private static final int DNS_NAME = 2;
   private static final String WILDCARD = "*.";
 
@@ -21,7 +21,7 @@ final class CertificateNames {
    * Returns the DNS names in lower case. The common name of the subject counts only if there is no
    * other name.
    */
-  static List<String> of(X509Certificate certificate) throws CertificateParsingException {
+  public static List<String> of(X509Certificate certificate) throws CertificateParsingException {
     Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
     List<String> names =
         alternatives == null
@@ -47,7 +47,7 @@ final class CertificateNames {
   }
 
   /** Returns whether a name in a certificate stands for a host. A wildcard matches one label. */
-  static boolean matches(String name, String host) {
+  public static boolean matches(String name, String host) {
     int dot = host.indexOf('.');
     return name.startsWith(WILDCARD)
         ? dot > 0 && name.substring(1).equals(host.substring(dot))

@@ -47,6 +47,7 @@ final class Settings {
         "feeder",
         listen,
         "mx.example",
+        false,
         "postmaster@mx.example",
         allow,
         proxies,

@@ -267,16 +267,8 @@ class AcmeTest {
         });
 
     node.apply("");
-    await("the port is free", this::isChallengePortFree);
+    assertThat(list().getAcme().getDirectory()).isEqualTo(pebble.url("/dir"));
     assertThat(handshake(submission(), "-starttls", "smtp")).contains("Verification: OK");
-  }
-
-  private boolean isChallengePortFree() {
-    try (var _ = new ServerSocket(challengePort, 0, InetAddress.getLoopbackAddress())) {
-      return true;
-    } catch (IOException _) {
-      return false;
-    }
   }
 
   private HostPort submission() {

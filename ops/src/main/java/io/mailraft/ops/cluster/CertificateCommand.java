@@ -136,10 +136,7 @@ public final class CertificateCommand extends AdminCommand {
     line(out, "last error", acme.getError());
     String next =
         acme.getOrdering() ? "in progress" : ConsoleText.time(acme.getNextAttemptMillis());
-    line(
-        out,
-        "next order",
-        response.hasAcme() ? next : "never; the cluster document has no section acme");
+    line(out, "next order", response.hasAcme() ? next : "never; node.acme.acceptTerms is not set");
   }
 
   private static void line(PrintWriter out, String label, String value) {

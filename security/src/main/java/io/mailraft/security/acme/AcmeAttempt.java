@@ -10,7 +10,6 @@ import io.mailraft.api.secrets.StoredAcmeKey;
 import io.mailraft.api.secrets.StoredAcmeOrder;
 import io.mailraft.api.secrets.StoredAcmeState;
 import io.mailraft.config.document.AcmeSettings;
-import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.StoredTexts;
@@ -70,6 +69,7 @@ final class AcmeAttempt {
 
   private final ClusterControl cluster;
   private final AcmeStore store;
+  private final AcmeNames wanted;
   private final AcmeClient client;
   private final AcmeSettings settings;
   private final Optional<RenewalSchedule> current;
@@ -83,12 +83,14 @@ final class AcmeAttempt {
   AcmeAttempt(
       ClusterControl cluster,
       AcmeStore store,
+      AcmeNames names,
       AcmeClient client,
       AcmeSettings settings,
       Progress progress,
       Optional<RenewalSchedule> current) {
     this.cluster = cluster;
     this.store = store;
+    this.wanted = names;
     this.client = client;
     this.settings = settings;
     this.progress = progress;
@@ -313,6 +315,7 @@ final class AcmeAttempt {
         StoredAcmeKey.newBuilder()
             .addAllNames(omission.isEmpty() ? settings.names() : names)
             .setDirectory(settings.directory().toString())
+            .setHasNodeNames(wanted.hasAllNodeNames())
             .setIssuedMillis(now().toEpochMilli());
     for (X509Certificate certificate : chain) {
       stored.addChain(ByteString.copyFrom(certificate.getEncoded()));
@@ -351,7 +354,7 @@ final class AcmeAttempt {
     if (!cluster.entries().leading()) {
       throw new CancellationException("this node no longer leads");
     }
-    if (!cluster.settings().flatMap(ClusterDocumentSettings::acme).equals(Optional.of(settings))) {
+    if (!wanted.wanted().equals(Optional.of(settings))) {
       throw new CancellationException("the section acme has changed");
     }
   }

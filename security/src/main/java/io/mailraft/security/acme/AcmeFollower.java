@@ -1,6 +1,8 @@
 package io.mailraft.security.acme;
 
-import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.document.AcmeSettings;
+import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.health.Findings;
@@ -31,25 +33,25 @@ public final class AcmeFollower {
 
   private final ClusterMembership cluster;
   private final AcmeStore store;
+  private final AcmeNames names;
   private final List<String> listeners;
   private final TlsIdentity identity =
       new TlsIdentity(() -> CertificateSigner.selfSigned("Mailraft is waiting for ACME"));
 
   private volatile Map<String, String> challenges = Map.of();
   private volatile Optional<String> failure = Optional.empty();
+  private volatile Optional<AcmeSettings> wanted = Optional.empty();
   private volatile long loadedRevision;
   private volatile boolean isRead;
 
   /** Used only by the periodic task. */
   private long flushedRevision;
 
-  /**
-   * @param listeners names of the listeners of this node that use the certificate
-   */
-  public AcmeFollower(ClusterMembership cluster, SecretStore secrets, List<String> listeners) {
+  public AcmeFollower(MailraftConfig config, ClusterMembership cluster, SecretStore secrets) {
     this.cluster = cluster;
     this.store = new AcmeStore(cluster.entries(), secrets);
-    this.listeners = List.copyOf(listeners);
+    this.names = new AcmeNames(config, cluster, store);
+    this.listeners = config.tlsListeners().getOrDefault(new ListenerCertificate.Acme(), List.of());
   }
 
   /** Loads the stored certificate, and follows its changes. The queue must have been started. */
@@ -74,6 +76,7 @@ public final class AcmeFollower {
   public synchronized void refresh() {
     try {
       challenges = store.challenges();
+      wanted = names.wanted();
       loadCertificate();
       isRead = true;
     } catch (StoreException e) {
@@ -106,6 +109,20 @@ public final class AcmeFollower {
     return challenges;
   }
 
+  /** Returns whether the cluster has an authority from which it orders. Does not block. */
+  public boolean isEnabled() {
+    return wanted.isPresent();
+  }
+
+  /** Returns how a host name of a listener gets into the certificate. */
+  public String remedy(String name) {
+    if (wanted.filter(settings -> settings.names().contains(name)).isPresent()) {
+      return "the cluster orders it; \"mailraft certificate list\" shows the state of the order";
+    }
+    return "add the name to acme.names with \"mailraft config edit\", which makes it public"
+        + (names.isUpgrading() ? " (until all nodes are upgraded, only this list counts)" : "");
+  }
+
   /** Returns why this node cannot use the stored certificate; empty if it can. */
   public Optional<String> failure() {
     return failure;
@@ -113,8 +130,7 @@ public final class AcmeFollower {
 
   /** Adds a problem if listeners of this node lack the certificate, or nothing renews it. */
   public void check(Findings findings) {
-    Optional<ClusterDocumentSettings> document = cluster.settings();
-    if (!isRead || listeners.isEmpty() || document.isEmpty()) {
+    if (!isRead || listeners.isEmpty() || cluster.settings().isEmpty()) {
       return;
     }
     Severity severity = identity.isTemporary() ? Severity.CRITICAL : Severity.WARNING;
@@ -127,15 +143,20 @@ public final class AcmeFollower {
               "Cannot load the certificate from ACME",
               error.get(),
               "give all nodes the same secrets key, and restart this one"));
-    } else if (document.get().acme().isEmpty()) {
+    } else if (wanted.filter(settings -> !settings.names().isEmpty()).isEmpty()) {
+      boolean hasAuthority = isEnabled();
       findings.add(
           HealthProblem.ofNode(
               Kind.CERTIFICATE,
               severity,
               "No certificate is ordered for " + String.join(", ", listeners),
-              "tls.acme is set, but the cluster document has no section acme",
-              "finish \"mailraft setup\", or add the section with \"mailraft config edit\"; see"
-                  + " docs/operate/certificates.md"));
+              "tls.acme is set, but "
+                  + (hasAuthority
+                      ? "no listener has a host name with a domain"
+                      : "the terms of the certificate authority are not accepted"),
+              "run \"mailraft setup\", or set "
+                  + (hasAuthority ? "smtp.hostname" : "node.acme.acceptTerms")
+                  + "; see docs/operate/certificates.md"));
     } else if (identity.isTemporary()) {
       findings.add(
           HealthProblem.ofNode(

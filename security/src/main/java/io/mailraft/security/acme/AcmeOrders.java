@@ -3,8 +3,8 @@ package io.mailraft.security.acme;
 import com.google.common.collect.Comparators;
 import io.mailraft.api.admin.AcmeInfo;
 import io.mailraft.api.secrets.StoredAcmeState;
+import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.AcmeSettings;
-import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.health.Findings;
@@ -37,6 +37,7 @@ public final class AcmeOrders {
 
   private final ClusterMembership cluster;
   private final AcmeStore store;
+  private final AcmeNames names;
   private final HttpClients httpClients;
 
   /** Used only by the periodic task. */
@@ -64,13 +65,18 @@ public final class AcmeOrders {
     }
 
     boolean isOrdering() {
-      return !nextAttempt().isAfter(now);
+      return !settings.names().isEmpty() && !nextAttempt().isAfter(now);
     }
   }
 
-  public AcmeOrders(ClusterMembership cluster, SecretStore secrets, HttpClients httpClients) {
+  public AcmeOrders(
+      MailraftConfig config,
+      ClusterMembership cluster,
+      SecretStore secrets,
+      HttpClients httpClients) {
     this.cluster = cluster;
     this.store = new AcmeStore(cluster.entries(), secrets);
+    this.names = new AcmeNames(config, cluster, store);
     this.httpClients = httpClients;
   }
 
@@ -81,9 +87,8 @@ public final class AcmeOrders {
 
   private Optional<View> view() {
     // The state is read first, so that its revision also protects against an outdated certificate.
-    return cluster
-        .settings()
-        .flatMap(ClusterDocumentSettings::acme)
+    return names
+        .wanted()
         .map(settings ->
             new View(
                 settings,
@@ -102,17 +107,23 @@ public final class AcmeOrders {
   }
 
   private void orderIfDue() throws QueueException, InterruptedException {
+    names.publish();
     Optional<View> known = cluster.entries().leading() ? view() : Optional.empty();
     // A restore can write the cluster document before the certificate.
     if (known.isEmpty()
         || cluster.restorer().restore().filter(it -> !it.getComplete()).isPresent()) {
       return;
     }
+    names.deleteRemoved();
     View view = known.get();
+    if (view.settings().names().isEmpty()) {
+      return;
+    }
     if (view.isOrdering()) {
       try (AcmeClient client = client(view)) {
         Optional<RenewalSchedule> current = view.certificate().map(Issued::schedule);
-        new AcmeAttempt(cluster, store, client, view.settings(), view.progress(), current).run();
+        new AcmeAttempt(cluster, store, names, client, view.settings(), view.progress(), current)
+            .run();
       }
       renewalInfoNanos = System.nanoTime() + RENEWAL_INFO_INTERVAL.toNanos();
     } else if (view.due().isAfter(view.now())) {
@@ -148,10 +159,11 @@ public final class AcmeOrders {
    * Lets an attempt begin now, unless one is in progress.
    *
    * @param onlyIfNeeded whether a certificate stays if it has all names and is not due
-   * @return false if the cluster document has no section {@code acme}
+   * @return false if the cluster orders no certificate
    * @throws QueueException if the request cannot be stored
    */
   public boolean request(boolean onlyIfNeeded) throws QueueException {
+    names.publish();
     for (Optional<View> view = view(); view.isPresent(); view = view()) {
       StoredAcmeState state = view.get().state();
       StoredAcmeState next =
@@ -167,11 +179,12 @@ public final class AcmeOrders {
     return false;
   }
 
-  /** Returns the progress; empty if the cluster document has no section {@code acme}. */
+  /** Returns the progress; empty if the cluster orders no certificate. */
   public Optional<AcmeInfo> info() {
     return view()
         .map(view ->
             AcmeInfo.newBuilder()
+                .setDirectory(view.settings().directory().toString())
                 .setOrdering(view.isOrdering())
                 .setError(view.state().getError())
                 .setNextAttemptMillis(view.nextAttempt().toEpochMilli())
@@ -196,7 +209,7 @@ public final class AcmeOrders {
         hasValid ? Severity.WARNING : Severity.CRITICAL,
         "The order of the certificate from " + view.settings().directory().getHost() + " fails",
         view.state().getError(),
-        "check that each name in acme.names leads to port 80 of a node, and that the nodes reach"
+        "check that each name leads to port 80 of a node, and that the nodes reach"
             + " the authority; then run \"mailraft certificate renew\", or wait for the next attempt");
   }
 }

@@ -91,11 +91,12 @@ final class AcmeStore {
             .orElse(idle));
   }
 
-  private static Optional<StoredAcmeState> readable(Row<StoredAcmeState> row) {
+  /** Returns the value of an entry; empty if it is damaged, so that the next write replaces it. */
+  static <T> Optional<T> readable(Row<T> row) {
     try {
       return Optional.of(row.value());
     } catch (UnreadableEntryException _) {
-      return Optional.empty(); // The next attempt begins anew, and replaces the entry.
+      return Optional.empty();
     }
   }
 
@@ -176,6 +177,11 @@ final class AcmeStore {
     return new KeyPair(
         factory.generatePublic(new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent())),
         key);
+  }
+
+  /** Returns the entry of the newest certificate, without the decryption of its key. */
+  Optional<StoredAcmeKey> certificateEntry() {
+    return entries.get(KEYS, CERTIFICATE).flatMap(AcmeStore::readable);
   }
 
   /**

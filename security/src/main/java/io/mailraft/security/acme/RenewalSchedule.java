@@ -35,7 +35,7 @@ record RenewalSchedule(
 
   /** Returns when a certificate with these names is needed; not after {@code now} if at once. */
   Instant due(Collection<String> wantedNames, String wantedDirectory, Instant now) {
-    if (!names.equals(Set.copyOf(wantedNames)) || !directory.equals(wantedDirectory)) {
+    if (!names.containsAll(wantedNames) || !directory.equals(wantedDirectory)) {
       return now;
     }
     Instant usual = notAfter.minus(lifetime().dividedBy(3));

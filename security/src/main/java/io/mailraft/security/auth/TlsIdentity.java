@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import io.mailraft.config.node.ListenerCertificate;
+import io.mailraft.delivery.tls.CertificateNames;
 import io.mailraft.queue.raft.auth.Signatures;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.health.Expiry;
@@ -49,7 +50,12 @@ public final class TlsIdentity {
   private volatile Optional<Loaded> loaded = Optional.empty();
   private volatile Optional<String> reloadFailure = Optional.empty();
 
-  private record Loaded(TlsKeyPair pair, SSLContext context, Supplier<SslContext> legacy) {}
+  private record Loaded(
+      TlsKeyPair pair, List<String> names, SSLContext context, Supplier<SslContext> legacy) {
+    boolean hasName(String host) {
+      return names.stream().anyMatch(name -> CertificateNames.matches(name, host));
+    }
+  }
 
   /**
    * Reads the files.
@@ -127,6 +133,11 @@ public final class TlsIdentity {
   /** Returns the certificate of new handshakes. */
   public X509Certificate certificate() {
     return current().pair().certificateChain().getFirst();
+  }
+
+  /** Returns whether a client that expects a host name, in lower case, finds it. */
+  boolean hasName(String host) {
+    return current().hasName(host);
   }
 
   /** Returns whether the certificate is self-signed, because ACME has not issued one yet. */
@@ -233,7 +244,11 @@ public final class TlsIdentity {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), null, null);
     context.getServerSessionContext().setSessionCacheSize(CACHED_SESSIONS_MAX);
-    return new Loaded(pair, context, Suppliers.memoize(() -> legacyContext(pair)));
+    return new Loaded(
+        pair,
+        CertificateNames.of(pair.certificateChain().getFirst()),
+        context,
+        Suppliers.memoize(() -> legacyContext(pair)));
   }
 
   private static IOException wrongKey(ListenerCertificate.Files files) {

@@ -30,9 +30,10 @@ class RenewalScheduleTest {
   }
 
   @Test
-  void other_names_or_another_directory_need_a_certificate_at_once() {
+  void a_new_name_or_another_directory_need_a_certificate_at_once() {
     RenewalSchedule schedule = schedule(90, 0);
-    assertThat(schedule.due(List.of("a.example.com"), DIRECTORY, day(1))).isEqualTo(day(1));
+    assertThat(schedule.due(List.of("c.example.com"), DIRECTORY, day(1))).isEqualTo(day(1));
+    assertThat(schedule.due(List.of("a.example.com"), DIRECTORY, day(1))).isEqualTo(day(60));
     assertThat(schedule.due(NAMES, "https://example.org/", day(1))).isEqualTo(day(1));
     assertThat(schedule.due(List.of("b.example.com", "a.example.com"), DIRECTORY, day(1)))
         .isEqualTo(day(60));
