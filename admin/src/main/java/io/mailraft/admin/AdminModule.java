@@ -1,6 +1,8 @@
 package io.mailraft.admin;
 
 import com.linecorp.armeria.server.ServerBuilder;
+import io.mailraft.admin.account.AccountChanges;
+import io.mailraft.admin.account.AccountRemovals;
 import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.admin.call.HealthProblems;
 import io.mailraft.admin.call.NodeQuestions;
@@ -72,6 +74,7 @@ public final class AdminModule {
   private final BackupHistory backupHistory;
   private final OpenIdClient openId;
   private final AcmeOrders acmeOrders;
+  private final AccountRemovals accountRemovals;
 
   /**
    * Creates the parts that the services share.
@@ -129,6 +132,9 @@ public final class AdminModule {
             accounts);
     this.backupHistory =
         new BackupHistory(queue.entries(), security.domains().store(), context.metrics());
+    this.accountRemovals =
+        new AccountRemovals(
+            queue, policy.access(), security.domains(), policy.suppressionList(), context.clock());
     this.openId = new OpenIdClient(context.httpClients(), security.secrets());
     this.acmeOrders =
         new AcmeOrders(context.config(), queue, security.secrets(), context.httpClients());
@@ -231,9 +237,13 @@ public final class AdminModule {
                 policy.access().sessions(),
                 audit,
                 context.config(),
-                queue,
-                security.domains(),
-                domainViews)),
+                new AccountChanges(
+                    policy.access().accounts(),
+                    queue,
+                    security.domains(),
+                    domainViews,
+                    accountRemovals),
+                accountRemovals)),
         audit,
         NodeData.of(queue.freshness(), queue.changes()));
   }
@@ -308,12 +318,13 @@ public final class AdminModule {
   }
 
   /**
-   * Starts the checks of sender domains, backups and files, the cleanup of the audit log, and the
-   * ACME orders. The node must have joined its cluster.
+   * Starts the checks of sender domains, backups and files, the cleanup of the audit log and of
+   * removed accounts, and the ACME orders. The node must have joined its cluster.
    */
   public void start() {
     domainMonitor.start(context.tasks());
     audit.start(context.tasks());
+    accountRemovals.start(context.tasks());
     context.health().add("backup", backupHistory::check);
     context.health().add("written-files", this::checkWrittenFiles);
     context

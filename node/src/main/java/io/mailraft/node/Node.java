@@ -79,6 +79,7 @@ import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.domain.DkimKeySelector;
+import io.mailraft.security.domain.DomainsOfKeys;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -212,7 +213,7 @@ public final class Node implements AutoCloseable {
     queue.useWeights(account -> accounts.policy(account).weight());
     queue.useAccounts(accounts.directory());
     accounts.follow(security.domains().store(), queue::settings);
-    policy.access().accounts().register(security.domains());
+    policy.access().accounts().useDomains(new DomainsOfKeys(security.domains(), queue::settings));
     Predicate<Claim> isForwarded =
         claim -> policy.forwardedSenders().isForwarded(claim.message().sender(), claim.zone());
     DkimKeySelector signingKeys = security.createKeySelector(isForwarded, accounts::hasAnyDomain);

@@ -16,7 +16,7 @@ public final class Suggestion {
   }
 
   /** Returns a question with the most similar known word; empty if none is similar. */
-  static Optional<String> question(String typed, Collection<String> known) {
+  public static Optional<String> question(String typed, Collection<String> known) {
     return nearest(typed, known, Math.clamp(typed.length() / 3, 1, 3))
         .map(word -> "did you mean " + word + "?");
   }

@@ -16,6 +16,7 @@ import io.mailraft.api.admin.RemoveKeyRequest;
 import io.mailraft.api.admin.RemoveKeyResponse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SetAccountRequest;
+import io.mailraft.api.admin.UpdateAccountRequest;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.account.AccountOptions.AccountRole;
 import io.mailraft.ops.account.AccountOptions.Expiry;
@@ -55,6 +56,8 @@ import picocli.CommandLine.Parameters;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AccountCommand.KeyCommand.class)
 public final class AccountCommand extends AdminCommand {
+  /** Format level of the nodes that change only what a request names. */
+  private static final int LEVEL = 2;
 
   private AccountCommand() {}
 
@@ -87,11 +90,11 @@ public final class AccountCommand extends AdminCommand {
     SetAccountRequest request =
         SetAccountRequest.newBuilder()
             .setAccount(
-                account.apply(
-                    AccountInfo.newBuilder()
-                        .setName(name)
-                        .addAllDomains(AccountOptions.withoutEmpty(domains))
-                        .build()))
+                account
+                    .values()
+                    .setName(name)
+                    .addAllRoles(account.givenRoles().isEmpty() ? List.of(Role.MANAGE) : List.of())
+                    .addAllDomains(AccountOptions.withoutEmpty(domains)))
             .setPassword(generate ? "" : password())
             .setCreate(true)
             .setReason(reason.text())
@@ -175,17 +178,21 @@ public final class AccountCommand extends AdminCommand {
           boolean newPassword,
       @Mixin ReasonOption reason)
       throws AdminException {
-    AccountInfo before =
-        rpc(
-            AccountsGrpc.getGetAccountMethod(),
-            GetAccountRequest.newBuilder().setName(name).build());
-    SetAccountRequest request =
-        SetAccountRequest.newBuilder()
-            .setAccount(account.apply(before.toBuilder().clearDomains().build()))
+    if (account.givenFields().isEmpty() && !newPassword) {
+      return show(name);
+    }
+    requireNode(LEVEL, "can only replace a whole account");
+    UpdateAccountRequest request =
+        UpdateAccountRequest.newBuilder()
+            .setAccount(account.values().setName(name))
+            .addAllFields(account.givenFields())
             .setPassword(newPassword ? password() : "")
             .setReason(reason.text())
             .build();
-    return print(rpc(AccountsGrpc.getSetAccountMethod(), request));
+    AccountInfo changed = rpc(AccountsGrpc.getUpdateAccountMethod(), request);
+    int status = print(changed);
+    notices(changed.getNoticesList());
+    return status;
   }
 
   @Command(name = "show", description = "Shows an account with its API keys.")
@@ -335,7 +342,7 @@ public final class AccountCommand extends AdminCommand {
   @Command(
       name = "remove",
       description =
-          "Removes an account with its API keys, and ends its sessions. Its domains are closed, and its open mail is held.")
+          "Removes an account with its API keys, sessions, webhooks, suppression entries and suspension. Its domains are closed, and its open mail is held. Its statistics stay.")
   int remove(
       @Parameters(index = "0", paramLabel = "NAME", description = "Name of the account.")
           String name,
@@ -356,12 +363,16 @@ public final class AccountCommand extends AdminCommand {
           "Adds the accounts of a users file to the cluster. Accounts that exist there are not"
               + " changed.")
   int importFile(
-      @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file)
+      @Parameters(index = "0", paramLabel = "FILE", description = "The users file.") Path file,
+      @Mixin ReasonOption reason)
       throws AdminException {
     ImportAccountsResponse imported =
         rpc(
             AccountsGrpc.getImportAccountsMethod(),
-            ImportAccountsRequest.newBuilder().setUsersFile(readText(file)).build());
+            ImportAccountsRequest.newBuilder()
+                .setUsersFile(readText(file))
+                .setReason(reason.text())
+                .build());
     output(
         imported,
         out -> {
@@ -410,7 +421,8 @@ public final class AccountCommand extends AdminCommand {
                 names = "--domain",
                 paramLabel = "DOMAIN",
                 split = ",",
-                description = "The only sender domains of the key, with their subdomains.")
+                description =
+                    "The only sender domains of the key, with their subdomains. The account must be able to use them.")
             @Nullable List<String> domains,
         @Option(
                 names = "--network",
@@ -434,13 +446,15 @@ public final class AccountCommand extends AdminCommand {
                 names = "--ses",
                 description =
                     "Create an access key id and a secret for the SDKs of Amazon SES. Such a key works only with the SES API.")
-            boolean ses)
+            boolean ses,
+        @Mixin ReasonOption reason)
         throws AdminException {
       AddKeyRequest request =
           AddKeyRequest.newBuilder()
               .setAccount(account)
               .setName(name.orElse(""))
               .setSes(ses)
+              .setReason(reason.text())
               .addAllDomains(AccountOptions.withoutEmpty(domains))
               .addAllNetworks(AccountOptions.withoutEmpty(networks))
               .addAllRoles(
@@ -475,7 +489,7 @@ public final class AccountCommand extends AdminCommand {
     @Command(
         name = "remove",
         description =
-            "Removes an API key, and the keys, webhooks and domains that it has created. \"mailraft account show\" lists them.")
+            "Removes an API key, and the keys and webhooks that it has created. The domains that it has added stay. \"mailraft account show\" lists them all.")
     int remove(
         @Parameters(index = "0", paramLabel = "ACCOUNT", description = "Account of the key.")
             String account,
@@ -484,15 +498,27 @@ public final class AccountCommand extends AdminCommand {
         @Option(
                 names = "--keep-created",
                 description =
-                    "Keep what the key has created. Use this only if you trust all of it.")
+                    "Keep its keys and webhooks, too. Use this only if you trust all of them.")
             boolean keepCreated,
+        @Option(
+                names = "--remove-domains",
+                description =
+                    "Also remove the domains that the key has added, with their DKIM keys. Their mail stops.")
+            boolean removeDomains,
         @Mixin ReasonOption reason)
         throws AdminException {
+      if (keepCreated && removeDomains) {
+        throw invalid("--keep-created and --remove-domains exclude each other");
+      }
+      if (!keepCreated && !removeDomains && mayHaveDomains(account, id)) {
+        requireNode(LEVEL, "would remove the domains of the key unless you add --keep-created");
+      }
       RemoveKeyRequest request =
           RemoveKeyRequest.newBuilder()
               .setAccount(account)
               .setId(id)
               .setKeepCreated(keepCreated)
+              .setRemoveDomains(removeDomains)
               .setReason(reason.text())
               .build();
       RemoveKeyResponse removed = rpc(AccountsGrpc.getRemoveKeyMethod(), request);
@@ -502,11 +528,32 @@ public final class AccountCommand extends AdminCommand {
           removed.getCreatedList().stream()
               .map(created -> (keepCreated ? "kept " : "removed ") + created)
               .toList());
+      if (!keepCreated && removed.getKeptCount() > 0) {
+        notices(removed.getKeptList().stream().map(kept -> "kept " + kept).toList());
+        notices(
+            List.of(
+                "If a thief has added these domains: "
+                    + ShellCommand.of(
+                        "mailraft account key remove %s %s --remove-domains", account, id)));
+      }
       notices(
           List.of(
               "Its open mail stays. To see it: "
                   + ShellCommand.of("mailraft message list --api-key %s", id)));
       return 0;
+    }
+
+    /** An account does not show what a key has created after that key was removed. */
+    private boolean mayHaveDomains(String account, String id) throws AdminException {
+      return rpc(
+              AccountsGrpc.getGetAccountMethod(),
+              GetAccountRequest.newBuilder().setName(account).build())
+          .getKeysList()
+          .stream()
+          .filter(key -> key.getId().equals(id))
+          .findFirst()
+          .map(key -> key.getHasCreatedList().stream().anyMatch(each -> each.startsWith("domain ")))
+          .orElse(true);
     }
   }
 }

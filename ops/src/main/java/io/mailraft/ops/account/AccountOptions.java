@@ -6,7 +6,9 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.ops.command.Times;
 import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.flow.Priority;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -128,32 +130,39 @@ final class AccountOptions {
     return roles == null ? List.of() : roles.stream().map(AccountRole::toProto).toList();
   }
 
-  /** Returns an account with the given options. */
-  AccountInfo apply(AccountInfo before) {
-    AccountInfo.Builder account = before.toBuilder();
-    if (roles != null || account.getRolesCount() == 0) {
-      account.clearRoles();
-      Objects.requireNonNullElse(roles, List.of(AccountRole.MANAGE))
-          .forEach(role -> account.addRoles(role.toProto()));
-    }
-    trustRouting.ifPresent(account::setTrustRouting);
-    if (quota != null) {
-      account.clearQuota().addAllQuota(withoutEmpty(quota));
-    }
-    anyDomain.ifPresent(account::setAnyDomain);
-    if (zones != null) {
-      account.clearZones().addAllZones(withoutEmpty(zones));
-    }
-    if (networks != null) {
-      account.clearNetworks().addAllNetworks(withoutEmpty(networks));
-    }
-    ownZone.ifPresent(account::setOwnZone);
-    foreignFrom.ifPresent(account::setForeignFrom);
-    weight.ifPresent(account::setWeight);
-    priority.map(Priority::text).ifPresent(account::setPriority);
-    keepComplaints.ifPresent(account::setKeepComplaints);
-    expiry.ifPresent(given -> account.setUntilMillis(given.untilMillis()));
-    return account.build();
+  /** Returns the names of the settings that the command line gives, as in the admin API. */
+  List<String> givenFields() {
+    Map<String, Boolean> given = new LinkedHashMap<>();
+    given.put("roles", roles != null);
+    given.put("trustRouting", trustRouting.isPresent());
+    given.put("quota", quota != null);
+    given.put("anyDomain", anyDomain.isPresent());
+    given.put("zones", zones != null);
+    given.put("networks", networks != null);
+    given.put("ownZone", ownZone.isPresent());
+    given.put("foreignFrom", foreignFrom.isPresent());
+    given.put("weight", weight.isPresent());
+    given.put("priority", priority.isPresent());
+    given.put("keepComplaints", keepComplaints.isPresent());
+    given.put("untilMillis", expiry.isPresent());
+    return given.keySet().stream().filter(given::get).toList();
+  }
+
+  /** Returns an account with the given options, and without a role if none is given. */
+  AccountInfo.Builder values() {
+    return AccountInfo.newBuilder()
+        .addAllRoles(givenRoles())
+        .setTrustRouting(trustRouting.orElse(false))
+        .addAllQuota(withoutEmpty(quota))
+        .setAnyDomain(anyDomain.orElse(false))
+        .addAllZones(withoutEmpty(zones))
+        .addAllNetworks(withoutEmpty(networks))
+        .setOwnZone(ownZone.orElse(""))
+        .setForeignFrom(foreignFrom.orElse(false))
+        .setWeight(weight.orElse(0))
+        .setPriority(priority.map(Priority::text).orElse(""))
+        .setKeepComplaints(keepComplaints.orElse(false))
+        .setUntilMillis(expiry.map(Expiry::untilMillis).orElse(0L));
   }
 
   static List<String> withoutEmpty(@Nullable List<String> given) {

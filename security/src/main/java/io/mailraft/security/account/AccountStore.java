@@ -1,36 +1,36 @@
 package io.mailraft.security.account;
 
-import com.google.common.base.CharMatcher;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SetAccountRequest;
+import io.mailraft.api.admin.UpdateAccountRequest;
 import io.mailraft.api.credentials.StoredAccount;
+import io.mailraft.api.credentials.StoredRemoval;
 import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.config.quota.QuotaReader;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.Cidr;
-import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.flow.AccountIds;
-import io.mailraft.runtime.flow.FairQueue;
-import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.account.AccountException.Reason;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -51,26 +51,14 @@ public final class AccountStore {
   static final Namespace<StoredUse> USE =
       Namespace.of("account-use", StoredUse.parser(), EntryBackup.BACKUP_INCLUDED);
 
+  /** Removals that are not complete, by the name of the account. */
+  public static final Namespace<StoredRemoval> REMOVALS =
+      Namespace.of("account-removals", StoredRemoval.parser(), EntryBackup.BACKUP_INCLUDED);
+
   /** Maximum number of accounts in one page. */
   public static final int PAGE_MAX = 1000;
 
-  private static final int PASSWORD_CHARS_MIN = 8;
-  private static final Set<String> COMMON_PASSWORDS =
-      Set.of(
-          "password",
-          "passw0rd",
-          "p@ssw0rd",
-          "admin",
-          "changeme",
-          "letmein",
-          "mailraft",
-          "qwerty",
-          "qwertyuiop",
-          "welcome");
-  private static final int KEY_LIST_MAX = 50;
   private static final int KEYS_MAX = 100;
-  private static final int LIST_MAX = AccountLimits.LIST_MAX;
-  private static final int KEY_NAME_CHARS_MAX = 100;
 
   /** Limits of one log record. */
   private static final int WRITE_ACCOUNTS_MAX = 500;
@@ -85,6 +73,8 @@ public final class AccountStore {
   private final InstantSource clock;
   private final List<KeyCreations> creations = new CopyOnWriteArrayList<>();
   private final SecureRandom random = new SecureRandom();
+  private final AccountSettings settings;
+  private volatile Optional<KeyDomains> domains = Optional.empty();
 
   /**
    * @param known returns the accounts of the cluster and of the users file
@@ -103,6 +93,7 @@ public final class AccountStore {
     this.accounts = accounts;
     this.sesKeys = sesKeys;
     this.clock = clock;
+    this.settings = new AccountSettings(clock);
   }
 
   /**
@@ -142,7 +133,18 @@ public final class AccountStore {
     creations.add(store);
   }
 
+  /** Sets the domains, which are removed with their keys only on request. */
+  public void useDomains(KeyDomains store) {
+    domains = Optional.of(store);
+  }
+
   private Map<String, List<String>> creators(AccountInfo account) {
+    Map<String, List<String>> creators = creatorsWithoutDomains(account);
+    domains.ifPresent(store -> creators.putAll(store.creators(account.getId())));
+    return creators;
+  }
+
+  private Map<String, List<String>> creatorsWithoutDomains(AccountInfo account) {
     Map<String, List<String>> creators = new TreeMap<>();
     account
         .getKeysList()
@@ -155,9 +157,9 @@ public final class AccountStore {
     return List.copyOf(Maps.filterValues(creators, lineage -> lineage.contains(keyId)).keySet());
   }
 
-  /** Returns whether an account of the cluster has this name. Reads the replica of this node. */
-  public boolean exists(String name) {
-    return row(name).isPresent();
+  /** See {@link ClusterAccounts#awaitCurrent}. */
+  public void awaitCurrent() {
+    accounts.awaitCurrent();
   }
 
   /**
@@ -191,9 +193,7 @@ public final class AccountStore {
         Reason.UNKNOWN,
         inUsersFile.test(name)
             ? onlyInUsersFile(name)
-            : "there is no account "
-                + name
-                + " in the cluster; \"mailraft account list\" shows all accounts");
+            : UnknownName.ACCOUNT.text(name, accounts.accounts().map(Account::name).toList()));
   }
 
   private static String onlyInUsersFile(String name) {
@@ -210,6 +210,7 @@ public final class AccountStore {
     AccountInfo.Builder info =
         stored.getInfo().toBuilder()
             .setName(row.key())
+            .setVersion(AccountSettings.version(stored))
             .setPassword(!stored.getPasswordHash().isEmpty())
             .setLastUsedMillis(use.getLastMillis());
     info.getKeysBuilderList()
@@ -265,78 +266,181 @@ public final class AccountStore {
     return new AccountException(Reason.INVALID, problem);
   }
 
+  /** Condition for a change, which is checked again if the account changes at the same time. */
+  public interface Condition {
+    /**
+     * Refuses a change by an exception.
+     *
+     * @param before empty for a new account
+     */
+    void check(Optional<AccountInfo> before, AccountInfo after) throws AccountException;
+  }
+
   /**
-   * Creates or changes an account. Its keys stay.
+   * Account before and after a change.
    *
-   * @param requested roles, limits and expiry of the account; other fields are ignored
-   * @param password new password; empty to keep the present one
-   * @param create whether the account must not exist yet
-   * @throws AccountException if a value is invalid, or a new account exists already, also in the
-   *     users file
+   * @param before empty for a new account
+   */
+  public record Written(Optional<AccountInfo> before, AccountInfo after) {}
+
+  /**
+   * Creates an account, or replaces all its settings. Its keys stay, and its domains are ignored.
+   *
+   * @throws AccountException if a value is invalid; if a new account exists already, also in the
+   *     users file; or if the account is not the one that the caller has read
    * @throws QueueException if the result is unknown after a timeout
    */
-  public AccountInfo set(AccountInfo requested, String password, boolean create)
+  public Written set(SetAccountRequest request, Condition condition)
       throws AccountException, QueueException {
-    String name = requested.getName();
-    if (!Credentials.isName(name)
-        || name.startsWith("#")
-        || name.equals(DomainOwners.ALL_ACCOUNTS)) {
-      throw invalid(
-          "invalid name; expected 1 to "
-              + Credentials.NAME_CHARS_MAX
-              + " characters without a colon, without spaces at the ends, not starting with #, and not *");
-    }
-    AccountInfo checked = checked(requested);
-    if (!password.isEmpty()
-        && (password.length() < PASSWORD_CHARS_MIN
-            || !new Credentials.Password(name, password).isSound())) {
-      throw invalid(
-          "invalid password; expected %d to %d characters"
-              .formatted(PASSWORD_CHARS_MIN, Credentials.SECRET_CHARS_MAX));
-    }
-    if (COMMON_PASSWORDS.contains(
-            CharMatcher.anyOf("0123456789!").trimTrailingFrom(AsciiCase.lower(password)))
-        || (!password.isEmpty() && "01234567890".contains(password))
-        || AsciiCase.equal(password, name)) {
-      throw invalid("the password is among the first that an attacker tries; choose another one");
-    }
-    String hash =
-        password.isEmpty()
-            ? ""
-            : ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random));
-    edit(
-        name,
+    String name = request.getAccount().getName();
+    AccountSettings.checkName(name);
+    // With the id of another name, the request copies that account.
+    boolean isCopy =
+        !request.getAccount().getId().isEmpty()
+            && !AccountIds.name(request.getAccount().getId()).equals(name);
+    AccountInfo values =
+        request.getCreate() || isCopy
+            ? request.getAccount().toBuilder().clearId().clearVersion().build()
+            : request.getAccount();
+    return write(
+        values,
+        AccountSettings.FIELDS,
+        request.getPassword(),
+        condition,
         current -> {
-          if (create && current.isPresent()) {
+          if (current.isEmpty()) {
+            if (!values.getId().isEmpty() || !values.getVersion().isEmpty()) {
+              throw new AccountException(
+                  Reason.UNKNOWN,
+                  "the account %s that the request has read does not exist; to create a new one, set \"create\""
+                      .formatted(name));
+            }
+            return created(name);
+          }
+          if (request.getCreate()) {
             throw new AccountException(
                 Reason.EXISTS,
                 "account " + name + " exists; change it with \"mailraft account set\"");
           }
-          if (current.isEmpty()) {
-            // The new account would hide the one in the file, whose clients would be locked out.
-            if (inUsersFile.test(name)) {
-              throw new AccountException(Reason.EXISTS, onlyInUsersFile(name));
-            }
-            checkCount(1);
-            checkCase(name);
-          }
-          StoredAccount.Builder next =
-              current.orElse(StoredAccount.getDefaultInstance()).toBuilder();
-          next.setInfo(
-              checked.toBuilder()
-                  .setId(
-                      current.isEmpty()
-                          ? AccountIds.of(name, ApiKey.randomId(random))
-                          : next.getInfo().getId())
-                  .addAllKeys(next.getInfo().getKeysList())
-                  .setCreatedMillis(
-                      current.isEmpty() ? clock.millis() : next.getInfo().getCreatedMillis()));
-          if (!hash.isEmpty()) {
-            next.setPasswordHash(hash);
-          }
-          return next.build();
+          return current.get();
         });
-    return get(name);
+  }
+
+  /**
+   * Changes the named settings of an account.
+   *
+   * @throws AccountException if a value is invalid, or the account is missing or not as expected
+   * @throws QueueException if the result is unknown after a timeout
+   */
+  public Written update(UpdateAccountRequest request, Condition condition)
+      throws AccountException, QueueException {
+    AccountInfo values = request.getAccount();
+    Set<FieldDescriptor> fields = AccountSettings.fields(request.getFieldsList());
+    if (fields.isEmpty() && request.getPassword().isEmpty()) {
+      throw invalid(
+          "the request changes nothing; name the settings in \"fields\", or give a password");
+    }
+    return write(
+        values,
+        fields,
+        request.getPassword(),
+        (before, after) -> {
+          for (FieldDescriptor field : request.hasExpected() ? fields : Set.<FieldDescriptor>of()) {
+            Object present = before.orElseThrow().getField(field);
+            if (!present.equals(request.getExpected().getField(field))
+                && !present.equals(after.getField(field))) {
+              throw changedMeanwhile(
+                  values.getName() + " has got another value of " + field.getJsonName());
+            }
+          }
+          condition.check(before, after);
+        },
+        current -> current.orElseThrow(() -> unknown(values.getName())));
+  }
+
+  /**
+   * @param base returns the account to which the change applies
+   */
+  private Written write(
+      AccountInfo values,
+      Collection<FieldDescriptor> fields,
+      String password,
+      Condition condition,
+      Edit base)
+      throws AccountException, QueueException {
+    String name = values.getName();
+    Optional<String> hash = hash(name, password);
+    List<Optional<AccountInfo>> attempts = new ArrayList<>();
+    edit(
+        name,
+        current -> {
+          StoredAccount before = base.apply(current);
+          checkId(name, before.getInfo().getId(), values.getId());
+          StoredAccount next =
+              before.toBuilder()
+                  .setInfo(settings.changed(before.getInfo(), values, fields))
+                  .setPasswordHash(hash.orElse(before.getPasswordHash()))
+                  .build();
+          // A request that is repeated after a timeout finds its own result.
+          if (!values.getVersion().isEmpty()
+              && !values.getVersion().equals(AccountSettings.version(before))
+              && !next.equals(before)) {
+            throw changedMeanwhile(name + " was changed");
+          }
+          attempts.add(current.map(StoredAccount::getInfo));
+          condition.check(attempts.getLast(), next.getInfo());
+          return next;
+        });
+    return new Written(attempts.getLast(), get(name));
+  }
+
+  private Optional<String> hash(String name, String password) throws AccountException {
+    if (password.isEmpty()) {
+      return Optional.empty();
+    }
+    AccountSettings.checkPassword(name, password);
+    return Optional.of(
+        ComputePool.SHARED.run("password hash", () -> PasswordHash.make(password, random)));
+  }
+
+  /**
+   * @param read the id that the caller has read; empty for any
+   */
+  private static void checkId(String name, String present, String read) throws AccountException {
+    if (!read.isEmpty() && !read.equals(present)) {
+      throw changedMeanwhile(name + " was removed and created again");
+    }
+  }
+
+  private static AccountException changedMeanwhile(String what) {
+    return new AccountException(
+        Reason.CHANGED,
+        "the account " + what + " since you have read it; load it again, and repeat your change");
+  }
+
+  private StoredAccount created(String name) throws AccountException {
+    // The new account would hide the one in the file, whose clients would be locked out.
+    if (inUsersFile.test(name)) {
+      throw new AccountException(Reason.EXISTS, onlyInUsersFile(name));
+    }
+    checkNotBeingRemoved(name);
+    checkCount(1);
+    checkCase(name);
+    return StoredAccount.newBuilder()
+        .setInfo(
+            AccountInfo.newBuilder()
+                .setId(AccountIds.of(name, ApiKey.randomId(random)))
+                .setCreatedMillis(clock.millis()))
+        .build();
+  }
+
+  private void checkNotBeingRemoved(String name) throws AccountException {
+    if (entries.get(REMOVALS, name).isPresent()) {
+      throw new AccountException(
+          Reason.EXISTS,
+          "the removal of the earlier account %s is not complete; try again when \"mailraft status\" no longer lists it as suspended"
+              .formatted(name));
+    }
   }
 
   /** Accounts whose names differ only in case would share quotas and the filters of webhooks. */
@@ -363,108 +467,50 @@ public final class AccountStore {
     }
   }
 
-  /** Returns the fields that a request can set, in their canonical form. */
-  private AccountInfo checked(AccountInfo requested) throws AccountException {
-    if (requested.getDomainsCount() > LIST_MAX
-        || requested.getZonesCount() > LIST_MAX
-        || requested.getNetworksCount() > LIST_MAX) {
-      throw invalid("an account has at most " + LIST_MAX + " domains, zones and networks each");
-    }
-    AccountInfo.Builder checked =
-        AccountInfo.newBuilder()
-            .addAllRoles(roles(requested.getRolesList()))
-            .setTrustRouting(requested.getTrustRouting())
-            .setAnyDomain(requested.getAnyDomain())
-            .setUntilMillis(until(requested.getUntilMillis()));
-    if (checked.getRolesCount() == 0) {
-      throw invalid("the account has no role; expected send, manage, read, operate or admin");
-    }
-    try {
-      checked.addAllNetworks(networks(requested.getNetworksList()));
-      checked.setPriority(priority(requested.getPriority()));
-      var _ = QuotaReader.ofAccount(requested.getQuotaList());
-    } catch (IllegalArgumentException e) {
-      throw invalid(String.valueOf(e.getMessage()));
-    }
-    for (String zone : new LinkedHashSet<>(requested.getZonesList())) {
-      if (zone.isBlank() || zone.length() > KEY_NAME_CHARS_MAX) {
-        throw invalid("invalid name of a zone");
-      }
-      checked.addZones(zone);
-    }
-    if (requested.getWeight() < 0 || requested.getWeight() > FairQueue.WEIGHT_MAX) {
-      throw invalid("invalid weight; expected 1 to " + FairQueue.WEIGHT_MAX);
-    }
-    return checked
-        .setWeight(Math.max(1, requested.getWeight()))
-        .setOwnZone(requested.getOwnZone())
-        .setForeignFrom(requested.getForeignFrom())
-        .addAllQuota(requested.getQuotaList())
-        .setKeepComplaints(requested.getKeepComplaints())
-        .build();
-  }
-
-  private static List<String> networks(List<String> texts) {
-    return texts.stream().map(text -> Cidr.parse(text).toString()).distinct().toList();
-  }
-
-  private static String priority(String requested) throws AccountException {
-    return requested.isEmpty()
-        ? ""
-        : Priority.find(requested)
-            .orElseThrow(() -> invalid("unknown priority; expected high, normal or low"))
-            .text();
-  }
-
-  private static Set<Role> roles(List<Role> requested) throws AccountException {
-    for (Role role : requested) {
-      if (role == Role.ROLE_UNSPECIFIED || role == Role.UNRECOGNIZED) {
-        throw invalid("unknown role; expected send, manage, read, operate or admin");
-      }
-    }
-    return new LinkedHashSet<>(requested);
-  }
-
-  private long until(long untilMillis) throws AccountException {
-    if (untilMillis != 0 && untilMillis <= clock.millis()) {
-      throw invalid("the expiry " + Instant.ofEpochMilli(untilMillis) + " is in the past");
-    }
-    return untilMillis;
-  }
-
   /**
-   * Lets an account expire, so that it cannot log in or submit mail.
+   * Deletes an account with its keys, and adds an entry to {@link #REMOVALS}. Has no effect if that
+   * entry exists.
    *
+   * @param id the id that the caller has read; empty for any
+   * @param others returns changes for the same write
+   * @return the id of the account
    * @throws AccountException if there is no such account
    * @throws QueueException if the result is unknown after a timeout
    */
-  public void expire(String name) throws AccountException, QueueException {
-    edit(
-        name,
-        current -> {
-          StoredAccount.Builder next = current.orElseThrow(() -> unknown(name)).toBuilder();
-          // A time that has passed on the clocks of all nodes.
-          next.getInfoBuilder().setUntilMillis(clock.instant().minusSeconds(60).toEpochMilli());
-          return next.build();
-        });
-  }
-
-  /**
-   * Removes an account with its keys. Its sessions end.
-   *
-   * @throws AccountException if there is no such account
-   * @throws QueueException if the result is unknown after a timeout
-   */
-  public void remove(String name) throws AccountException, QueueException {
+  public String remove(String name, String id, String author, Supplier<List<EntryChange>> others)
+      throws AccountException, QueueException {
+    List<String> attempts = new ArrayList<>();
     entries.commit(() -> {
-      List<EntryChange> changes = new ArrayList<>();
-      Row<StoredAccount> account = row(name).orElseThrow(() -> unknown(name));
-      changes.add(account.deletion());
-      changes.addAll(sesKeys.deletions(readable(account), AccountInfo.getDefaultInstance()));
+      Optional<Row<StoredAccount>> row = row(name);
+      Optional<Row<StoredRemoval>> begun = entries.get(REMOVALS, name);
+      if (row.isEmpty()) {
+        attempts.add(begun.orElseThrow(() -> unknown(name)).value().getAccountId());
+        return List.of();
+      }
+      AccountInfo account = readable(row.get());
+      attempts.add(account.getId().isEmpty() ? name : account.getId());
+      checkId(name, attempts.getLast(), id);
+      List<EntryChange> changes = new ArrayList<>(others.get());
+      changes.add(row.get().deletion());
+      changes.addAll(sesKeys.deletions(account, AccountInfo.getDefaultInstance()));
       entries.get(USE, name).ifPresent(use -> changes.add(use.deletion()));
+      StoredRemoval removal =
+          StoredRemoval.newBuilder()
+              .setAccountId(attempts.getLast())
+              .setAuthor(author)
+              .setSinceMillis(clock.millis())
+              .build();
+      changes.add(REMOVALS.put(name, removal, begun.map(Row::revision).orElse(0L)));
       return changes;
     });
     accounts.awaitCurrent();
+    return attempts.getLast();
+  }
+
+  /** Deletes the last logins that a node has written while their account was removed. */
+  public void deleteOrphanedLogins() throws QueueException {
+    entries.deleteUnchanged(
+        entries.all(USE, "").filter(use -> row(use.key()).isEmpty()).map(Row::deletion));
   }
 
   /** Returns the settings of an account; none if its row is damaged, so that it can be removed. */
@@ -485,7 +531,7 @@ public final class AccountStore {
    */
   public AddKeyResponse addKey(AddKeyRequest request)
       throws AccountException, QueueException, SecretsUnavailableException {
-    return addKey(request, List.of(), (_, _) -> {});
+    return addKey(request, List.of(), this::checkDomains);
   }
 
   /**
@@ -495,44 +541,32 @@ public final class AccountStore {
   public AddKeyResponse addKey(AddKeyRequest request, Account caller)
       throws AccountException, QueueException, SecretsUnavailableException {
     boolean own = caller.keyId().isPresent() && caller.name().equals(request.getAccount());
-    return addKey(request, own ? new OwnKeys(this).lineage(caller) : List.of(), (_, _) -> {});
+    return addKey(request, own ? new OwnKeys(this).lineage(caller) : List.of(), this::checkDomains);
   }
 
   /** Condition for a new key, which is checked again if the account changes at the same time. */
   interface KeyCheck {
-    void check(Optional<StoredAccount> account, KeyInfo key) throws AccountException;
+    void check(AccountInfo account, KeyInfo key) throws AccountException;
   }
 
-  /** Returns a key with the values of a request, in their canonical form. */
-  KeyInfo.Builder checked(AddKeyRequest request) throws AccountException {
-    if (request.getName().length() > KEY_NAME_CHARS_MAX
-        || request.getName().chars().anyMatch(Character::isISOControl)) {
-      throw invalid(
-          "invalid name of the key; expected at most " + KEY_NAME_CHARS_MAX + " characters");
+  /** Returns the checks of the values of requests. */
+  AccountSettings settings() {
+    return settings;
+  }
+
+  /** Checks that an account can use the domains of a key. */
+  void checkDomains(AccountInfo account, KeyInfo key) throws AccountException {
+    for (String domain : domains.isEmpty() ? List.<String>of() : key.getDomainsList()) {
+      domains.orElseThrow().checkUsable(account, domain);
     }
-    if (request.getDomainsCount() > KEY_LIST_MAX || request.getNetworksCount() > KEY_LIST_MAX) {
-      throw invalid("a key has at most " + KEY_LIST_MAX + " domains and networks each");
-    }
-    KeyInfo.Builder key = KeyInfo.newBuilder();
-    try {
-      key.addAllDomains(
-          request.getDomainsList().stream().map(DomainName::ofSenders).distinct().toList());
-      key.addAllNetworks(networks(request.getNetworksList()));
-    } catch (IllegalArgumentException e) {
-      throw invalid(String.valueOf(e.getMessage()));
-    }
-    return key.setName(request.getName())
-        .addAllRoles(
-            request.getRolesCount() == 0 ? Set.of(Role.SEND) : roles(request.getRolesList()))
-        .setPriority(priority(request.getPriority()))
-        .setUntilMillis(until(request.getUntilMillis()));
   }
 
   AddKeyResponse addKey(AddKeyRequest request, List<String> createdBy, KeyCheck condition)
       throws AccountException, QueueException, SecretsUnavailableException {
     ApiKey key = ApiKey.create(random);
     KeyInfo info =
-        checked(request)
+        settings
+            .key(request)
             .setId(key.id())
             .setSes(request.getSes())
             .addAllCreatedBy(createdBy)
@@ -542,9 +576,10 @@ public final class AccountStore {
         request.getAccount(),
         info.getSes() ? List.of(sesKeys.creation(key)) : List.of(),
         current -> {
-          condition.check(current, info);
           StoredAccount.Builder next =
               current.orElseThrow(() -> unknown(request.getAccount())).toBuilder();
+          checkId(request.getAccount(), next.getInfo().getId(), request.getAccountId());
+          condition.check(next.getInfo(), info);
           if (next.getInfo().getKeysCount() >= KEYS_MAX) {
             throw new AccountException(
                 Reason.LIMIT, "an account has at most " + KEYS_MAX + " keys; remove unused ones");
@@ -562,28 +597,31 @@ public final class AccountStore {
   }
 
   /**
-   * Removes an API key. The call can be repeated as long as something exists that the key has
-   * created.
+   * Removes an API key. The call can be repeated as long as it has something to remove.
    *
-   * @param keepCreated whether the keys, webhooks and domains stay that the key has created, also
-   *     through other keys
-   * @return these objects, like {@code webhook wh.1f}
    * @throws AccountException if there is no such account or key
    * @throws QueueException if the result is unknown after a timeout
    */
-  public List<String> removeKey(String account, String id, boolean keepCreated)
+  public KeyRemoval.Result removeKey(String account, String id, KeyRemoval removal)
       throws AccountException, QueueException {
-    return removeKey(account, id, keepCreated, (_, _) -> {});
+    return removeKey(account, id, removal, (_, _) -> {});
   }
 
   /**
    * @param condition is checked for each key that would be removed
    */
-  List<String> removeKey(String account, String id, boolean keepCreated, KeyCheck condition)
+  KeyRemoval.Result removeKey(String account, String id, KeyRemoval removal, KeyCheck condition)
       throws AccountException, QueueException {
     AccountInfo before = get(account);
     List<String> created = createdBy(creators(before), id);
-    if (created.isEmpty()
+    List<String> removed =
+        switch (removal) {
+          case KEY_ONLY -> List.of();
+          case WITH_CREATED -> createdBy(creatorsWithoutDomains(before), id);
+          case WITH_DOMAINS -> created;
+        };
+    boolean keepCreated = removal == KeyRemoval.KEY_ONLY;
+    if (removed.isEmpty()
         && before.getKeysList().stream().noneMatch(key -> key.getId().equals(id))) {
       throw new AccountException(
           Reason.UNKNOWN, "account %s has no key %s".formatted(account, ApiKey.masked(id)));
@@ -593,11 +631,11 @@ public final class AccountStore {
         account,
         current -> {
           StoredAccount.Builder next = current.orElseThrow(() -> unknown(account)).toBuilder();
-          List<KeyInfo> keys = next.getInfo().getKeysList();
+          AccountInfo present = next.getInfo();
           next.getInfoBuilder().clearKeys();
-          for (KeyInfo key : keys) {
+          for (KeyInfo key : present.getKeysList()) {
             if (key.getId().equals(id) || (!keepCreated && key.getCreatedByList().contains(id))) {
-              condition.check(current, key);
+              condition.check(present, key);
               next.removeKeyHashes(key.getId());
             } else {
               next.getInfoBuilder().addKeys(key);
@@ -608,7 +646,11 @@ public final class AccountStore {
     for (KeyCreations store : keepCreated ? List.<KeyCreations>of() : creations) {
       store.removeCreatedBy(before.getId(), id);
     }
-    return created;
+    if (removal == KeyRemoval.WITH_DOMAINS && domains.isPresent()) {
+      domains.get().removeCreatedBy(before.getId(), id);
+    }
+    return new KeyRemoval.Result(
+        removed, List.copyOf(Sets.difference(new LinkedHashSet<>(created), Set.copyOf(removed))));
   }
 
   /**
@@ -639,6 +681,9 @@ public final class AccountStore {
       } catch (IllegalArgumentException e) {
         throw invalid("line " + number + ": " + e.getMessage());
       }
+    }
+    for (String name : read.keySet()) {
+      checkNotBeingRemoved(name);
     }
     checkCount((int) read.keySet().stream().filter(name -> row(name).isEmpty()).count());
     List<String> existing = new ArrayList<>();

@@ -74,21 +74,25 @@ public final class OwnKeys {
             .addAllNetworks(values.networks().orElse(own.getNetworksList()))
             .build();
     try {
-      return add(caller, request, keysMax);
+      return add(caller, request, values.domains().isPresent(), keysMax);
     } catch (SecretsUnavailableException e) {
       // The cause names nodes and keys of the cluster, which accounts must not see.
       throw new QueueException(QueueException.Reason.BUSY, "SES keys cannot be stored now", e);
     }
   }
 
-  private AddKeyResponse add(Account caller, AddKeyRequest request, int keysMax)
+  private AddKeyResponse add(
+      Account caller, AddKeyRequest request, boolean namesDomains, int keysMax)
       throws AccountException, QueueException, SecretsUnavailableException {
     return store.addKey(
         request,
         lineage(caller),
         (current, key) -> {
-          Login login = new Login(caller, current.orElseThrow(OwnKeys::ended).getInfo());
+          Login login = new Login(caller, current);
           login.checkCovers(key, "the new key would have");
+          if (namesDomains) {
+            store.checkDomains(current, key);
+          }
           if (key.getCreatedByCount() > LINEAGE_MAX) {
             throw new AccountException(
                 Reason.LIMIT,
@@ -109,7 +113,8 @@ public final class OwnKeys {
       throws AccountException, QueueException {
     KeyInfo given =
         store
-            .checked(
+            .settings()
+            .key(
                 AddKeyRequest.newBuilder()
                     .setName(values.name().orElse(""))
                     .addAllRoles(values.roles().orElse(List.of()))
@@ -125,6 +130,8 @@ public final class OwnKeys {
           Login login = new Login(caller, next.getInfo());
           int index = login.changeable(id);
           KeyInfo.Builder key = next.getInfoBuilder().getKeysBuilder(index);
+          List<String> newDomains = new ArrayList<>(given.getDomainsList());
+          newDomains.removeAll(key.getDomainsList());
           values.name().ifPresent(key::setName);
           values.roles().ifPresent(_ -> key.clearRoles().addAllRoles(given.getRolesList()));
           values.domains().ifPresent(_ -> key.clearDomains().addAllDomains(given.getDomainsList()));
@@ -134,6 +141,7 @@ public final class OwnKeys {
           values.untilMillis().ifPresent(key::setUntilMillis);
           values.priority().map(Priority::text).ifPresent(key::setPriority);
           login.checkCovers(key.build(), "the changed key would have");
+          store.checkDomains(login.account, KeyInfo.newBuilder().addAllDomains(newDomains).build());
           return next.build();
         });
     return list(caller).stream()
@@ -143,10 +151,10 @@ public final class OwnKeys {
   }
 
   /** Removes a key, which can be that of the caller, as {@link AccountStore#removeKey} does. */
-  public List<String> remove(Account caller, String id, boolean keepCreated)
+  public KeyRemoval.Result remove(Account caller, String id, KeyRemoval removal)
       throws AccountException, QueueException {
     KeyInfo own = new Login(caller, store.get(caller.name())).key;
-    if (!keepCreated && own.getCreatedByList().contains(id)) {
+    if (removal != KeyRemoval.KEY_ONLY && own.getCreatedByList().contains(id)) {
       throw new AccountException(
           Reason.FORBIDDEN,
           "key "
@@ -160,10 +168,8 @@ public final class OwnKeys {
     return store.removeKey(
         caller.name(),
         id,
-        keepCreated,
-        (current, key) ->
-            new Login(caller, current.orElseThrow(OwnKeys::ended).getInfo())
-                .changeable(key.getId()));
+        removal,
+        (current, key) -> new Login(caller, current).changeable(key.getId()));
   }
 
   /**

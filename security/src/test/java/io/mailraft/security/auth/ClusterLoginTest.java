@@ -6,6 +6,7 @@ import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.Role;
+import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.config.node.AccessRight;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
@@ -19,6 +20,7 @@ import io.mailraft.security.account.ClusterAccounts;
 import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
+import io.mailraft.security.account.KeyRemoval;
 import io.mailraft.security.account.SesKeys;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -126,7 +128,10 @@ class ClusterLoginTest extends AuthenticatorCase {
   }
 
   private void set(AccountInfo.Builder account, String password) throws Exception {
-    var _ = store.set(account.build(), password, false);
+    var _ =
+        store.set(
+            SetAccountRequest.newBuilder().setAccount(account).setPassword(password).build(),
+            (_, _) -> {});
   }
 
   private AddKeyResponse addKey(long untilMillis) throws Exception {
@@ -184,7 +189,7 @@ class ClusterLoginTest extends AuthenticatorCase {
     AddKeyResponse key = addKey(0);
     Token token = new Token(key.getSecret());
     Account byKey = logIn(token);
-    store.removeKey(name, key.getKey().getId(), false);
+    store.removeKey(name, key.getKey().getId(), KeyRemoval.WITH_CREATED);
     assertThat(ask(authenticator, token, HERE)).isEqualTo(new AuthResult.Denied());
     assertThat(authenticator.isCurrent(byKey)).isFalse();
 
@@ -248,7 +253,8 @@ class ClusterLoginTest extends AuthenticatorCase {
     set(account(), "");
     String id = store.get(name).getId();
     assertThat(authenticator.directory().isReplaced(id)).isFalse();
-    store.remove(name);
+    var _ = store.remove(name, "", "test", List::of);
+    queue.entries().delete(AccountStore.REMOVALS, name);
     assertThat(authenticator.directory().isReplaced(id)).isFalse();
     set(account(), "");
     assertThat(authenticator.directory().isReplaced(id)).isTrue();

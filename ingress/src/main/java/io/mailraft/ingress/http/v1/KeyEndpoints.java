@@ -18,6 +18,7 @@ import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;
+import io.mailraft.security.account.KeyRemoval;
 import io.mailraft.security.account.OwnKeys;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -32,6 +33,7 @@ public final class KeyEndpoints {
       List.of(Role.SEND, Role.MANAGE, Role.READ, Role.OPERATE, Role.ADMIN);
 
   private static final String KEEP = "keepCreated";
+  private static final String DOMAINS = "removeDomains";
   private static final int LIST_MAX = 50;
 
   private final SelfService calls;
@@ -51,7 +53,7 @@ public final class KeyEndpoints {
     server
         .route()
         .delete("/v1/keys/{id}")
-        .build(calls.changing(endpoints::remove, ProblemDetails.FORMAT, KEEP));
+        .build(calls.changing(endpoints::remove, ProblemDetails.FORMAT, KEEP, DOMAINS));
   }
 
   private void list(HttpCall exchange, Account account) throws IOException, AccountException {
@@ -82,21 +84,30 @@ public final class KeyEndpoints {
 
   private void remove(HttpCall exchange, Account account)
       throws IOException, QueueException, AccountException {
-    String text = QueryParameters.of(exchange, KEEP).text(KEEP).orElse("false");
-    if (!List.of("true", "false").contains(text)) {
-      throw QueryParameters.invalid(KEEP, "must be true or false");
-    }
-    boolean keep = Boolean.parseBoolean(text);
-    List<String> created = keys.remove(account, exchange.path("id"), keep);
+    boolean keep = flag(exchange, KEEP);
+    KeyRemoval.Result result =
+        keys.remove(account, exchange.path("id"), KeyRemoval.of(keep, flag(exchange, DOMAINS)));
     calls.audit(
         exchange,
         account,
         "remove own key",
         "key "
             + exchange.path("id")
-            + (keep || created.isEmpty() ? "" : " with " + String.join(", ", created)));
-    exchange.json(
-        HttpStatus.OK, Json.of(Map.of("removed", 1, keep ? "kept" : "alsoRemoved", created)));
+            + (result.removed().isEmpty() ? "" : " with " + String.join(", ", result.removed())));
+    ObjectNode response = Json.object().put("removed", 1);
+    if (!keep) {
+      result.removed().forEach(response.putArray("alsoRemoved")::add);
+    }
+    result.kept().forEach(response.putArray("kept")::add);
+    exchange.json(HttpStatus.OK, Json.of(response));
+  }
+
+  private static boolean flag(HttpCall exchange, String name) throws IOException {
+    String text = QueryParameters.of(exchange, KEEP, DOMAINS).text(name).orElse("false");
+    if (!List.of("true", "false").contains(text)) {
+      throw QueryParameters.invalid(name, "must be true or false");
+    }
+    return Boolean.parseBoolean(text);
   }
 
   private static OwnKeys.Values values(SelfService.Fields fields) throws InputException {
