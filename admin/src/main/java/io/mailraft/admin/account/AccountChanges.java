@@ -90,7 +90,7 @@ public final class AccountChanges {
     List<String> notices = new ArrayList<>();
     for (String each : named) {
       Set<String> before = views.senders(each);
-      Domain domain = domains.addOwner(each, account.getId());
+      Domain domain = domains.addOwner(each, account.getId(), true);
       notices.addAll(views.lostAccess(each, before));
       if (domain.owners().size() > 1) {
         notices.add(

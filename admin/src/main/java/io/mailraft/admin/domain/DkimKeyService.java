@@ -13,8 +13,10 @@ import io.mailraft.api.admin.RotateDkimKeysRequest;
 import io.mailraft.api.admin.RotateDkimKeysResponse;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.domain.DkimKey;
 import io.mailraft.security.domain.Domains;
+import java.util.List;
 import java.util.Set;
 
 /** gRPC service for DKIM keys. Never returns or logs a private key. */
@@ -42,19 +44,32 @@ public final class DkimKeyService extends DkimKeysGrpc.DkimKeysImplBase {
         () -> {
           String domain = DomainName.ofSenders(request.getDomain());
           Set<String> before = views.senders(domain);
+          boolean mayAdd = !request.getExistingDomain();
+          List<String> added = additionNotice(domain);
           DkimKey key;
           if (request.getPrivateKey().isEmpty()) {
             String selector =
                 request.getSelector().isEmpty() ? "" : selector(request.getSelector());
-            key = domains.generateKey(domain, selector, algorithm(request.getAlgorithm()));
+            key = domains.generateKey(domain, selector, algorithm(request.getAlgorithm()), mayAdd);
           } else {
             key =
-                domains.importKey(domain, selector(request.getSelector()), request.getPrivateKey());
+                domains.importKey(
+                    domain, selector(request.getSelector()), request.getPrivateKey(), mayAdd);
           }
           return DomainViews.info(key).toBuilder()
+              .addAllNotices(added)
               .addAllNotices(views.lostAccess(domain, before))
               .build();
         });
+  }
+
+  /** Returns a notice if a key adds its domain, because the name can be mistyped. */
+  private List<String> additionNotice(String name) {
+    return domains.store().named(name).filter(domain -> !domain.isRemoved()).isPresent()
+        ? List.of()
+        : List.of(
+            "The domain %s is new. If its name is wrong: %s"
+                .formatted(name, ShellCommand.of("mailraft domain remove %s --release", name)));
   }
 
   private static KeyAlgorithm algorithm(String text) {

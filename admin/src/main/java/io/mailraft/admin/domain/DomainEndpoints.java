@@ -6,6 +6,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.admin.check.DomainCheck;
 import io.mailraft.admin.check.Finding;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.EnumNames;
 import io.mailraft.ingress.HttpApi;
@@ -129,11 +130,22 @@ public final class DomainEndpoints {
     return DomainName.of(exchange.path("domain"))
         .filter(account.limits()::keyAllows)
         .flatMap(name -> domains.store().ofAccount(account.id(), name))
-        .orElseThrow(DomainEndpoints::unknown);
+        .orElseThrow(() -> unknown(exchange, account));
   }
 
-  private static AccountException unknown() {
-    return new AccountException(Reason.UNKNOWN, "the account has no such domain");
+  /** The hint names only a domain that the key of the request can list. */
+  private AccountException unknown(HttpCall exchange, Account account) {
+    return new AccountException(
+        Reason.UNKNOWN,
+        UnknownName.DOMAIN.text(
+            exchange.path("domain"),
+            domains
+                .store()
+                .ofAccount(account.id())
+                .map(Domain::name)
+                .filter(account.limits()::keyAllows)
+                .toList(),
+            "GET /v1/domains lists the domains of the account"));
   }
 
   private static String cursorParameter(DomainFormat format) {
@@ -196,7 +208,8 @@ public final class DomainEndpoints {
 
   private void verify(HttpCall exchange, Account account, DomainFormat format)
       throws IOException, QueueException, AccountException {
-    Domain verified = views.verify(own(exchange, account)).orElseThrow(DomainEndpoints::unknown);
+    Domain verified =
+        views.verify(own(exchange, account)).orElseThrow(() -> unknown(exchange, account));
     exchange.json(HttpStatus.OK, Json.of(format.json(views.details(verified))));
   }
 
@@ -215,14 +228,7 @@ public final class DomainEndpoints {
   private void remove(HttpCall exchange, Account account, DomainFormat format)
       throws IOException, QueueException, AccountException {
     Domain domain = own(exchange, account);
-    if (!domain.stored().getSelfService()) {
-      throw new AccountException(
-          Reason.FORBIDDEN,
-          "the operator has given the account "
-              + domain.name()
-              + ", and only the operator can remove it");
-    }
-    domains.removeOwner(domain.name(), account.id());
+    domains.removeOwn(domain);
     calls.audit(exchange, account, "remove own domain", domain.name());
     exchange.json(
         HttpStatus.OK,

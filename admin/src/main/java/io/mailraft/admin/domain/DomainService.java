@@ -13,6 +13,7 @@ import io.mailraft.api.admin.ListDomainsRequest;
 import io.mailraft.api.admin.ListDomainsResponse;
 import io.mailraft.api.admin.RemoveDomainRequest;
 import io.mailraft.api.admin.RemoveDomainResponse;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.queue.model.QueueException;
@@ -22,7 +23,9 @@ import io.mailraft.security.account.DomainOwners;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.domain.Domain;
 import io.mailraft.security.domain.Domains;
+import io.mailraft.security.domain.OwnerChange;
 import io.mailraft.security.secrets.SecretsUnavailableException;
+import java.util.Collections;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
@@ -58,14 +61,13 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
   private DomainInfo change(ChangeDomainRequest request, boolean add)
       throws AccountException, QueueException, SecretsUnavailableException {
     String name = DomainName.ofSenders(request.getName());
-    Optional<List<String>> owners =
-        Optional.of(request.getOwners().getAccountsList().stream().map(this::id).toList())
-            .filter(_ -> request.hasOwners());
+    List<String> earlier = domains.store().named(name).map(Domain::owners).orElse(List.of());
+    OwnerChange owners = ownerChange(request, add, earlier);
     Optional<String> returnPath =
         Optional.of(request.getReturnPathDomain()).filter(_ -> request.hasReturnPathDomain());
     Set<String> before = views.senders(name);
     List<String> limited =
-        owners.orElse(List.of()).stream()
+        owners.named().stream()
             .filter(id ->
                 !id.equals(DomainOwners.ALL_ACCOUNTS)
                     && !accounts.hasAnyDomain(id)
@@ -74,15 +76,50 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
             .map(id ->
                 "From now on, " + AccountIds.name(id) + " can send only from its own domains.")
             .toList();
-    List<String> earlier = domains.store().named(name).map(Domain::owners).orElse(List.of());
     Domain changed =
-        add ? domains.add(name, owners, returnPath) : domains.set(name, owners, returnPath);
+        add
+            ? domains.add(name, owners.all(), owners.share(), returnPath)
+            : domains.set(name, owners, returnPath, request.getVersion());
     return views
         .details(changed)
         .addAllNotices(views.lostAccess(name, before))
         .addAllNotices(limited)
         .addAllNotices(others(changed, earlier))
         .build();
+  }
+
+  private OwnerChange ownerChange(ChangeDomainRequest request, boolean add, List<String> present) {
+    boolean isPartial = request.getAddOwnersCount() + request.getRemoveOwnersCount() > 0;
+    if (add && (isPartial || !request.getVersion().isEmpty())) {
+      throw new IllegalArgumentException(
+          "addOwners, removeOwners and version change an existing domain; give owners instead");
+    }
+    if (isPartial && request.hasOwners()) {
+      throw new IllegalArgumentException(
+          "give either all owners, or those to add and to remove, but not both");
+    }
+    if (!Collections.disjoint(
+        Set.copyOf(request.getAddOwnersList()), request.getRemoveOwnersList())) {
+      throw new IllegalArgumentException("an owner cannot be both added and removed");
+    }
+    return new OwnerChange(
+        Optional.of(ids(request.getOwners().getAccountsList(), present))
+            .filter(_ -> request.hasOwners()),
+        ids(request.getAddOwnersList(), List.of()),
+        ids(request.getRemoveOwnersList(), present),
+        request.getShare());
+  }
+
+  /** A present owner can have left the users file, and must still be found. */
+  private List<String> ids(List<String> names, List<String> present) {
+    return names.stream()
+        .distinct()
+        .map(name ->
+            present.stream()
+                .filter(id -> accounts.directory().label(id).equals(name))
+                .findFirst()
+                .orElseGet(() -> id(name)))
+        .toList();
   }
 
   /**
@@ -111,9 +148,8 @@ public final class DomainService extends DomainsGrpc.DomainsImplBase {
             .idOf(name)
             .orElseThrow(() ->
                 new NoSuchElementException(
-                    "there is no account "
-                        + name
-                        + "; add it first with \"mailraft account add\""));
+                    UnknownName.ACCOUNT.text(
+                        name, accounts.names(), "add it first with \"mailraft account add\"")));
   }
 
   @Override

@@ -68,6 +68,7 @@ public final class DomainViews {
         .setReturnPathDomain(domain.stored().getReturnPathDomain())
         .setReturnPathInUse(domain.stored().getReturnPathInUse())
         .addAllKeys(domain.keys().stream().map(DomainViews::info).toList())
+        .setVersion(domain.version())
         .setSelfService(domain.stored().getSelfService())
         .setCreatedMillis(domain.stored().getCreatedMillis());
   }
@@ -180,7 +181,7 @@ public final class DomainViews {
                     name,
                     lost.stream().limit(NAMES_MAX).collect(Collectors.joining(", ")),
                     lost.size() > NAMES_MAX ? " and " + (lost.size() - NAMES_MAX) + " more" : "",
-                    ShellCommand.of("mailraft domain set %s --account NAME,NAME", name)));
+                    ShellCommand.of("mailraft domain set %s --add-account NAME --share", name)));
   }
 
   /** Returns what the removal of a domain means for mail. */

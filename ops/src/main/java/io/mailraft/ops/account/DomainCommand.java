@@ -15,6 +15,7 @@ import io.mailraft.ops.command.ConsoleText;
 import io.mailraft.ops.command.ReasonOption;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -34,6 +35,9 @@ import picocli.CommandLine.Parameters;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = CheckCommand.class)
 public final class DomainCommand extends AdminCommand {
+  /** Format level of the release that knows single owners, versions and the option to share. */
+  private static final int OWNER_CHANGES_LEVEL = 2;
+
   private DomainCommand() {}
 
   /** The domain that a command prints. */
@@ -56,21 +60,47 @@ public final class DomainCommand extends AdminCommand {
     private @Nullable List<String> accounts;
 
     @Option(
+        names = "--share",
+        description =
+            "Let a new owner use a domain that another account keeps, or a subdomain of such a domain. It can then send and sign mail in the name of that account.")
+    private boolean share;
+
+    @Option(
         names = "--return-path-domain",
         paramLabel = "SUBDOMAIN",
         description =
             "Domain of its signed return paths; '' for reports.domain. If the cluster document has reports, the default is bounces.DOMAIN.")
     private Optional<String> returnPathDomain = Optional.empty();
 
-    ChangeDomainRequest request(Target domain, ReasonOption reason) {
+    ChangeDomainRequest.Builder request(Target domain, ReasonOption reason) {
       ChangeDomainRequest.Builder request =
-          ChangeDomainRequest.newBuilder().setName(domain.name).setReason(reason.text());
+          ChangeDomainRequest.newBuilder()
+              .setName(domain.name)
+              .setShare(share)
+              .setReason(reason.text());
       if (accounts != null) {
         request.getOwnersBuilder().addAllAccounts(AccountOptions.withoutEmpty(accounts));
       }
       returnPathDomain.ifPresent(request::setReturnPathDomain);
-      return request.build();
+      return request;
     }
+  }
+
+  /** Changes of single owners. */
+  static final class Owners {
+    @Option(
+        names = "--add-account",
+        paramLabel = "NAME",
+        split = ",",
+        description = "Accounts that become owners. The other owners stay.")
+    private List<String> added = new ArrayList<>();
+
+    @Option(
+        names = "--remove-account",
+        paramLabel = "NAME",
+        split = ",",
+        description = "Accounts that lose the domain. Without owners, it belongs to the operator.")
+    private List<String> removed = new ArrayList<>();
   }
 
   @Command(
@@ -81,16 +111,45 @@ public final class DomainCommand extends AdminCommand {
       })
   int add(@Mixin Target domain, @Mixin Settings settings, @Mixin ReasonOption reason)
       throws AdminException {
-    return print(domain, rpc(DomainsGrpc.getAddDomainMethod(), settings.request(domain, reason)));
+    return print(
+        domain, rpc(DomainsGrpc.getAddDomainMethod(), settings.request(domain, reason).build()));
   }
 
   @Command(
       name = "set",
-      description =
-          "Changes the owners of a domain, or its domain for return paths. Open mail of an owner who loses the domain fails.")
-  int set(@Mixin Target domain, @Mixin Settings settings, @Mixin ReasonOption reason)
+      description = {
+        "Changes the owners of a domain, or its domain for return paths. Open mail of an owner who loses the domain fails.",
+        "Example: mailraft domain set shop.example --add-account blog --share"
+      })
+  int set(
+      @Mixin Target domain,
+      @Mixin Settings settings,
+      @Mixin Owners owners,
+      @Mixin ReasonOption reason)
       throws AdminException {
-    return print(domain, rpc(DomainsGrpc.getSetDomainMethod(), settings.request(domain, reason)));
+    ChangeDomainRequest.Builder request =
+        settings
+            .request(domain, reason)
+            .addAllAddOwners(owners.added)
+            .addAllRemoveOwners(owners.removed);
+    if (!owners.added.isEmpty() || !owners.removed.isEmpty()) {
+      requireNode(OWNER_CHANGES_LEVEL, "would ignore --add-account and --remove-account");
+    } else if (request.hasOwners()) {
+      DomainInfo present = get(domain);
+      request.setVersion(present.getVersion());
+      if (!request.getShare()
+          && present.getAccountsCount() > 0
+          && !present.getAccountsList().containsAll(request.getOwners().getAccountsList())) {
+        requireNode(OWNER_CHANGES_LEVEL, "could share the domain without --share");
+      }
+    }
+    return print(domain, rpc(DomainsGrpc.getSetDomainMethod(), request.build()));
+  }
+
+  private DomainInfo get(Target domain) throws AdminException {
+    return rpc(
+        DomainsGrpc.getGetDomainMethod(),
+        GetDomainRequest.newBuilder().setName(domain.name).build());
   }
 
   @Command(
@@ -98,11 +157,7 @@ public final class DomainCommand extends AdminCommand {
       description =
           "Shows a domain with its DKIM keys, and which of its DNS records are published.")
   int show(@Mixin Target domain) throws AdminException {
-    return print(
-        domain,
-        rpc(
-            DomainsGrpc.getGetDomainMethod(),
-            GetDomainRequest.newBuilder().setName(domain.name).build()));
+    return print(domain, get(domain));
   }
 
   private int print(Target target, DomainInfo domain) {

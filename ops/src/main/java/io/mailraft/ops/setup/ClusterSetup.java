@@ -36,6 +36,7 @@ import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.URI;
@@ -254,7 +255,8 @@ final class ClusterSetup {
   }
 
   /**
-   * Adds a domain with a DKIM key, and an account that can send from it. Other owners stay.
+   * Adds a domain with a DKIM key, and an account that can send from it. The domain of another
+   * account is refused.
    *
    * @param given name of the account; by default an owner of the domain, or else a new account
    * @return the name of the account
@@ -267,6 +269,17 @@ final class ClusterSetup {
             .orElse(List.of());
     Optional<String> owner = owners.stream().filter(each -> !each.equals(ALL_ACCOUNTS)).findFirst();
     String account = given.or(() -> owner).orElse(DEFAULT_ACCOUNT);
+    boolean isOwner = owners.contains(account) || owners.contains(ALL_ACCOUNTS);
+    if (!isOwner && !owners.isEmpty()) {
+      throw command.invalid(
+          "%s belongs to %s; omit --account, or first let %s share the domain: %s"
+              .formatted(
+                  name,
+                  String.join(", ", owners),
+                  account,
+                  ShellCommand.of(
+                      "mailraft domain set %s --add-account %s --share", name, account)));
+    }
     // An owner can also be a login of the users file or of a hook.
     if (!owners.contains(account) && find(() -> account(account)).isEmpty()) {
       var _ =
@@ -279,19 +292,14 @@ final class ClusterSetup {
                   .build());
       command.out().println(ConsoleText.printable("Added the account " + account + "."));
     }
+    if (isOwner) {
+      return account; // A key that the operator has removed stays removed.
+    }
     ChangeDomainRequest.Builder request =
         ChangeDomainRequest.newBuilder().setName(name).setReason(REASON);
-    if (!owners.contains(account) && !owners.contains(ALL_ACCOUNTS)) {
-      request.getOwnersBuilder().addAllAccounts(owners).addAccounts(account);
-      if (!owners.isEmpty()) {
-        var _ = command.rpc(DomainsGrpc.getSetDomainMethod(), request.build());
-        request.clearOwners();
-      }
-    }
+    request.getOwnersBuilder().addAccounts(account);
     DomainInfo added = slowCall(DomainsGrpc.getAddDomainMethod(), request.build());
-    if (owners.isEmpty()) {
-      command.out().println("Added the domain " + name + " with a DKIM key.");
-    }
+    command.out().println("Added the domain " + name + " with a DKIM key.");
     // That the account can send only from its domains is the purpose of the command.
     command.notices(
         added.getNoticesList().stream()

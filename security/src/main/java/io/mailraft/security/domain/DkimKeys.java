@@ -53,6 +53,11 @@ public final class DkimKeys {
     this.clock = clock;
   }
 
+  /** Returns whether all nodes could decrypt a new key. */
+  boolean isStorable() {
+    return agreement.problem().isEmpty();
+  }
+
   /** Checks that all nodes could decrypt a new key. */
   void checkStorable() throws SecretsUnavailableException {
     Optional<String> problem = agreement.problem();
@@ -84,6 +89,19 @@ public final class DkimKeys {
         domain,
         pair,
         StoredDkimKey.newBuilder().setSelector(selector).setState(DkimKeyState.DKIM_KEY_SIGNING));
+  }
+
+  /**
+   * Returns a domain with a signing key of another row.
+   *
+   * @throws IOException if this node cannot decrypt the key
+   */
+  Domain withCopy(Domain domain, Domain from, DkimKey key) throws AccountException, IOException {
+    byte[] privateKey = secretsKey.open(bound(from, key.selector()), key.stored().getPrivateKey());
+    return withImported(
+        domain,
+        key.selector(),
+        new DkimKeyPair(key.algorithm(), privateKey, key.stored().getRecord()));
   }
 
   private Domain with(Domain domain, DkimKeyPair pair, StoredDkimKey.Builder key)

@@ -1,5 +1,6 @@
 package io.mailraft.security.domain;
 
+import com.google.common.hash.Hashing;
 import io.mailraft.api.credentials.DomainState;
 import io.mailraft.api.credentials.StoredDomain;
 import io.mailraft.security.account.DomainOwners.Ownership;
@@ -13,6 +14,8 @@ import java.util.function.UnaryOperator;
  * @param revision revision of the entry from which it was read; 0 for a new one
  */
 public record Domain(StoredDomain stored, List<DkimKey> keys, long revision) {
+  private static final int VERSION_CHARS = 16;
+
   public Domain {
     keys = List.copyOf(keys);
   }
@@ -45,6 +48,25 @@ public record Domain(StoredDomain stored, List<DkimKey> keys, long revision) {
   /** Returns the ids of the owners, or of the account that claims the domain. */
   public List<String> owners() {
     return stored.getOwnersList();
+  }
+
+  /** Returns the owners that can use the domain now: none for a claim, or before it is stored. */
+  List<String> effectiveOwners() {
+    return isActive() && revision > 0 ? owners() : List.of();
+  }
+
+  /** Returns a text that changes with the owners and the domain for return paths. */
+  public String version() {
+    return Hashing.sha256()
+        .hashUnencodedChars(
+            String.join("\n", id(), stored.getReturnPathDomain(), String.join("\n", owners())))
+        .toString()
+        .substring(0, VERSION_CHARS);
+  }
+
+  /** Returns whether the domain has never had a key. Each new key sets the time of the change. */
+  boolean needsFirstKey() {
+    return isActive() && keys.isEmpty() && stored.getChangedMillis() == 0;
   }
 
   Ownership ownership() {

@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -46,7 +47,7 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
   /** Ids by account and name. The entry without a name marks an account that has had a domain. */
   private static final Namespace<String> OWNERS = index("domain-owners");
 
-  /** Ids of the domains that wait for DNS records. */
+  /** Ids of the domains that wait for DNS records, or for their first key. */
   private static final Namespace<String> WAITING = index("domain-waiting");
 
   /** Record names of removed keys, so that their files are not imported again. */
@@ -56,6 +57,7 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
   private static final int PAGE = 1_000;
 
   private final KeyValueStore entries;
+  private final AtomicLong keyChanges = new AtomicLong();
   private volatile Caches caches = new Caches();
 
   /** A change replaces all caches, so that a read that is in progress cannot add an old value. */
@@ -72,6 +74,24 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
   public DomainStore(KeyValueStore entries) {
     this.entries = entries;
     List.of(DOMAINS, KEYS, NAMES, OWNERS).forEach(namespace -> entries.onChange(namespace, this));
+    entries.onChange(
+        KEYS,
+        new KeyValueTable.Listener() {
+          @Override
+          public void onChange(List<String> keys) {
+            onReplaced();
+          }
+
+          @Override
+          public void onReplaced() {
+            keyChanges.incrementAndGet();
+          }
+        });
+  }
+
+  /** Returns a number that grows whenever this node applies a change of keys. */
+  long keyChanges() {
+    return keyChanges.get();
   }
 
   private static Namespace<String> index(String name) {
@@ -171,10 +191,26 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
 
   /** Returns the pending claims to a name. */
   public List<Domain> claims(String name) {
-    return entries.list(DOMAINS, name + " ", "", PAGE).stream()
-        .map(this::read)
-        .filter(Domain::isPending)
-        .toList();
+    return withName(name).filter(Domain::isPending).toList();
+  }
+
+  /** Returns the rows of a name that are not claims: at most one, except before its repair. */
+  List<Domain> rows(String name) {
+    return withName(name).filter(row -> !row.isPending()).toList();
+  }
+
+  private Stream<Domain> withName(String name) {
+    return entries.list(DOMAINS, name + " ", "", PAGE).stream().map(this::read);
+  }
+
+  /** Returns whether a row is not a claim, and does not hold its name either. */
+  boolean isDuplicate(Domain row) {
+    return !row.isPending() && entries.value(NAMES, row.name()).filter(row.id()::equals).isEmpty();
+  }
+
+  /** Returns the names of all active and closed domains. */
+  public Stream<String> names() {
+    return entries.all(NAMES, "").filter(row -> !row.value().isEmpty()).map(Row::key);
   }
 
   /** Returns the domains and claims after an id, by name. */
@@ -182,7 +218,7 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
     return entries.list(DOMAINS, "", afterId, limit).stream().map(this::read).toList();
   }
 
-  /** Returns the domains that wait for DNS records, after an id. */
+  /** Returns the domains that wait for DNS records or for their first key, after an id. */
   Stream<Domain> waiting(String afterId) {
     return entries.all(WAITING, afterId).flatMap(row -> withId(row.key()).stream());
   }
@@ -219,11 +255,39 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
     private final String name;
 
     /** Read first, so that of two domains that take a name at the same time, only one gets it. */
+    private final Optional<Row<String>> nameRow;
+
     private final long nameRevision;
+
+    /** Id of the row that holds the name; empty if none does. */
+    private String holder;
 
     private Transaction(String name) {
       this.name = name;
-      this.nameRevision = entries.revision(NAMES, name);
+      this.nameRow = entries.get(NAMES, name);
+      this.nameRevision = nameRow.map(Row::revision).orElse(0L);
+      this.holder = nameRow.map(Row::value).orElse("");
+    }
+
+    private boolean isDuplicate(Domain row) {
+      return !row.isPending() && !row.id().equals(holder);
+    }
+
+    /** Lets this write fail if the name has gone to another row meanwhile. */
+    private void keepName() {
+      changes.putIfAbsent(
+          List.of(NAMES.name(), name),
+          nameRow.map(Row::renewal).orElseGet(() -> NAMES.delete(name, 0)));
+    }
+
+    /** Lets a duplicate take the name when it is written. */
+    void giveNameTo(Domain row) {
+      holder = row.id();
+    }
+
+    /** Lets this write fail if a key with a selector was ever removed. */
+    void requireNeverRemoved(String selector) {
+      add(REMOVED_KEYS.delete(PublicKeyRecord.name(name, selector), 0));
     }
 
     private void add(EntryChange change) {
@@ -239,8 +303,8 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
     }
 
     /**
-     * Writes a domain. Unless it is a claim, it holds the name, and replaces the claims of its
-     * owners.
+     * Writes a domain. Unless it is a claim or a duplicate, it holds the name, and replaces the
+     * claims of its owners.
      */
     void put(Domain domain) {
       Optional<Domain> before = withId(domain.id());
@@ -251,8 +315,11 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
           set(KEYS, keyName(domain, key.selector()), key.stored());
         }
       }
-      if (domain.awaitsRecords()) {
+      if (domain.awaitsRecords() || domain.needsFirstKey()) {
         set(WAITING, domain.id(), "");
+      }
+      if (before.filter(this::isDuplicate).isPresent()) {
+        return;
       }
       if (domain.isPending()) {
         String key = ownerKey(domain.owners().getFirst(), name);
@@ -292,14 +359,24 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
 
     private void dropParts(Domain old, Domain next) {
       unset(WAITING, old.id());
-      old.owners().forEach(owner -> unset(OWNERS, ownerKey(owner, name)));
-      if (!old.isPending()) {
+      for (String owner : old.owners()) {
+        if (!next.owners().contains(owner)) {
+          entries
+              .get(OWNERS, ownerKey(owner, name))
+              .filter(row -> row.value().equals(old.id()))
+              .ifPresent(row -> add(row.deletion()));
+        }
+      }
+      boolean holdsName = !old.isPending() && !isDuplicate(old);
+      if (holdsName) {
         add(NAMES.put(name, "", nameRevision));
+      } else if (!old.isPending()) {
+        keepName();
       }
       for (DkimKey key : old.keys()) {
         if (next.key(key.selector()).isEmpty()) {
           unset(KEYS, keyName(old, key.selector()));
-          if (!old.isPending()) {
+          if (holdsName) {
             set(REMOVED_KEYS, key.recordName(), "");
           }
         }

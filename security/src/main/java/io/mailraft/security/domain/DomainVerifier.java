@@ -65,6 +65,7 @@ public final class DomainVerifier {
 
   private final Domains domains;
   private final DomainStore store;
+  private final DomainRepairs repairs;
   private final Supplier<AuthoritativeLookups> dns;
   private final Predicate<String> isRemovedAccount;
   private final ClusterControl queue;
@@ -85,6 +86,7 @@ public final class DomainVerifier {
       InstantSource clock) {
     this.domains = domains;
     this.store = domains.store();
+    this.repairs = new DomainRepairs(store, domains.keys());
     this.dns = dns;
     this.isRemovedAccount = isRemovedAccount;
     this.queue = queue;
@@ -93,12 +95,14 @@ public final class DomainVerifier {
 
   /**
    * Verifies some of the domains that wait for records, and some of those whose daily check is due.
+   * Also repairs the domains that it reads.
    */
   public void verifyDue() throws QueueException {
     List<Domain> waiting = store.waiting(lastWaiting).limit(PAGE).toList();
     List<Domain> any = store.list(lastDaily, PAGE);
     lastWaiting = waiting.size() < PAGE ? "" : waiting.getLast().id();
     lastDaily = any.size() < PAGE ? "" : any.getLast().id();
+    repairs.repair(Stream.concat(waiting.stream(), any.stream()).distinct().toList());
     List<Lookup> lookups =
         Stream.concat(waiting.stream().filter(this::isDue), any.stream().filter(this::isDailyDue))
             .distinct()

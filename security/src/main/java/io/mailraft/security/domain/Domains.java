@@ -5,6 +5,7 @@ import io.mailraft.api.credentials.DomainState;
 import io.mailraft.api.credentials.StoredDomain;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.delivery.dkim.KeyAlgorithm;
 import io.mailraft.queue.model.QueueException;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Changes of sender domains. Names have the form of {@link DomainName}. Thread-safe.
@@ -32,8 +32,6 @@ import java.util.stream.Stream;
  * different keys for secrets.
  */
 public final class Domains implements KeyCreations {
-  private static final int OWNERS_MAX = 100;
-
   /** Leaves room for the labels of the DKIM records in a name of 253 characters. */
   private static final int NAME_CHARS_MAX = 220;
 
@@ -73,13 +71,16 @@ public final class Domains implements KeyCreations {
     return store.named(name).filter(domain -> !domain.isRemoved());
   }
 
-  private static AccountException unknown(String name) {
+  private AccountException unknown(String name) {
+    String advice = "add it with " + ShellCommand.inQuotes("mailraft domain add %s", name);
     return new AccountException(
         Reason.UNKNOWN,
-        "the cluster has no domain %s; add it with %s"
-            .formatted(name, ShellCommand.inQuotes("mailraft domain add %s", name)));
+        store.named(name).isPresent()
+            ? "the domain " + name + " was removed; " + advice
+            : UnknownName.DOMAIN.text(name, store.names().toList(), advice));
   }
 
+  /** Returns a new domain. If it is stored without a key, {@link DomainRepairs} generates one. */
   private Domain created(String name) throws AccountException {
     if (name.length() > NAME_CHARS_MAX) {
       throw new AccountException(
@@ -118,14 +119,11 @@ public final class Domains implements KeyCreations {
                 .addAllCreatedBy(parent.getCreatedByList()));
   }
 
-  /** A domain whose owners the operator has changed needs no proof. */
-  private static Domain withOwners(Domain domain, List<String> owners) throws AccountException {
-    List<String> next = owners.stream().distinct().sorted().toList();
-    if (next.size() > OWNERS_MAX) {
-      throw new AccountException(
-          Reason.LIMIT,
-          "a domain has at most " + OWNERS_MAX + " owners; the owner * stands for all accounts");
-    }
+  /** Each owner that the operator adds passes here. A domain with such a change needs no proof. */
+  private Domain withOwners(Domain domain, OwnerChange change) throws AccountException {
+    List<String> next =
+        change.applyTo(
+            domain, DomainName.parent(domain.name()).map(store::covering).orElse(List.of()));
     return domain.isActive() && next.equals(domain.owners())
         ? domain
         : domain.with(stored ->
@@ -156,7 +154,7 @@ public final class Domains implements KeyCreations {
             stored
                 .setReturnPathDomain(name)
                 .clearReturnPathInUse()
-                .setChangedMillis(clock.millis()));
+                .setChangedMillis(domain.needsFirstKey() ? 0 : clock.millis()));
   }
 
   private String defaultReturnPath(String name) {
@@ -167,72 +165,125 @@ public final class Domains implements KeyCreations {
         .orElse("");
   }
 
+  /** A new domain gets the default domain for return paths, unless the caller names one. */
+  private Domain withReturnPath(Domain domain, Optional<String> given) throws AccountException {
+    return given.isPresent() || domain.revision() == 0
+        ? withReturnPath(domain, given.orElse(defaultReturnPath(domain.name())))
+        : domain;
+  }
+
   /**
    * Adds a domain for the operator, and generates a key if it has none. Can be repeated.
    *
    * @param owners ids of accounts; by default, those that own the name now
+   * @param share whether the owners can join other owners of the domain, or of its parent
    * @param returnPath domain for return paths, or an empty text for none
    */
-  public Domain add(String name, Optional<List<String>> owners, Optional<String> returnPath)
+  public Domain add(
+      String name, Optional<List<String>> owners, boolean share, Optional<String> returnPath)
       throws AccountException, QueueException, SecretsUnavailableException {
     keys.checkStorable();
-    store.<AccountException>edit(
+    return change(
         name,
-        write -> {
+        () -> {
           // The account can have published the records of its claim already.
           Optional<Domain> claim =
               owners
                   .filter(ids -> ids.size() == 1 && existing(name).isEmpty())
-                  .flatMap(ids -> store.ofAccount(ids.getFirst(), name));
+                  .flatMap(ids -> store.ofAccount(ids.getFirst(), name))
+                  .filter(Domain::isPending);
           Domain before = claim.isPresent() ? claim.get() : existingOrCreated(name);
-          Domain domain = withOwners(before, owners.orElse(before.owners()));
-          if (before.revision() > 0
-              && !before.owners().isEmpty()
-              && !before.owners().equals(domain.owners())) {
-            throw new AccountException(
-                Reason.EXISTS,
-                "%s belongs to %s; change its owners with \"mailraft domain set\""
-                    .formatted(
-                        name,
-                        before.owners().stream()
-                            .map(AccountIds::name)
-                            .collect(Collectors.joining(", "))));
-          }
-          if (returnPath.isPresent()
-              || (domain.keys().isEmpty() && domain.stored().getReturnPathDomain().isEmpty())) {
-            domain = withReturnPath(domain, returnPath.orElse(defaultReturnPath(name)));
-          }
-          write.put(
-              domain.keys().stream().anyMatch(key -> key.signs() || key.waits())
-                  ? domain
-                  : keys.withGenerated(domain, "", KeyAlgorithm.RSA, ""));
+          Domain domain =
+              withReturnPath(withOwners(before, addition(before, owners, share)), returnPath);
+          return domain.keys().stream().anyMatch(key -> key.signs() || key.waits())
+              ? domain
+              : keys.withGenerated(domain, "", KeyAlgorithm.RSA, "");
         });
-    return get(name);
   }
 
-  /** Changes the given values of a domain, which are as for {@link #add}. */
-  public Domain set(String name, Optional<List<String>> owners, Optional<String> returnPath)
+  /** An addition takes no owner away from a stored domain. */
+  private static OwnerChange addition(Domain domain, Optional<List<String>> owners, boolean share)
+      throws AccountException {
+    List<String> present = domain.effectiveOwners();
+    if (present.isEmpty()) {
+      return new OwnerChange(owners, List.of(), List.of(), share);
+    }
+    if (!share && owners.filter(ids -> !ids.containsAll(present)).isPresent()) {
+      throw new AccountException(
+          Reason.EXISTS,
+          "%s belongs to %s; share the domain (--share), or change its owners with \"mailraft domain set\""
+              .formatted(domain.name(), OwnerChange.names(present)));
+    }
+    return OwnerChange.adding(owners.orElse(List.of()), share);
+  }
+
+  /**
+   * Changes the given values of an existing domain.
+   *
+   * @param returnPath as for {@link #add}
+   * @param version {@linkplain Domain#version version} that the domain must have; empty for any
+   */
+  public Domain set(String name, OwnerChange owners, Optional<String> returnPath, String version)
       throws AccountException, QueueException {
-    store.<AccountException>edit(
+    return change(
         name,
-        write -> {
-          Domain domain = owners.isPresent() ? withOwners(get(name), owners.get()) : get(name);
-          write.put(returnPath.isPresent() ? withReturnPath(domain, returnPath.get()) : domain);
+        () -> {
+          Domain domain = get(name);
+          if (!version.isEmpty() && !version.equals(domain.version())) {
+            throw new AccountException(
+                Reason.CHANGED,
+                "%s was changed meanwhile, and belongs to %s now; check it, and repeat your change"
+                    .formatted(name, OwnerChange.names(domain.owners())));
+          }
+          return withReturnPath(owners.isEmpty() ? domain : withOwners(domain, owners), returnPath);
         });
-    return get(name);
   }
 
-  /** Makes an account an owner of a domain. A missing domain is added, without a key. */
-  public Domain addOwner(String name, String accountId) throws AccountException, QueueException {
+  /** Checks that {@link #addOwner} would accept an account that does not exist yet. */
+  public void checkNewOwner(String name, boolean share) throws AccountException {
+    var _ = withOwner(name, AccountIds.of("", "new"), share);
+  }
+
+  private Domain withOwner(String name, String accountId, boolean share) throws AccountException {
+    return withOwners(
+        existing(name).orElse(created(name)), OwnerChange.adding(List.of(accountId), share));
+  }
+
+  /**
+   * Makes an account an owner of a domain. A missing domain is added. If secrets cannot be stored
+   * now, it gets its key as soon as they can.
+   *
+   * @param share as for {@link #add}
+   */
+  public Domain addOwner(String name, String accountId, boolean share)
+      throws AccountException, QueueException {
+    boolean storable = keys.isStorable();
+    return change(
+        name,
+        () -> {
+          Domain domain = withReturnPath(withOwner(name, accountId, share), Optional.empty());
+          return storable && domain.needsFirstKey()
+              ? keys.withGenerated(domain, "", KeyAlgorithm.RSA, "")
+              : domain;
+        });
+  }
+
+  /** Computation of a domain from the stored ones. It is repeated if another writer interferes. */
+  @FunctionalInterface
+  private interface Change {
+    Domain next() throws AccountException;
+  }
+
+  /** Writes a domain, and returns it as it was written. */
+  private Domain change(String name, Change change) throws AccountException, QueueException {
+    List<Domain> attempts = new ArrayList<>();
     store.<AccountException>edit(
         name,
         write -> {
-          Domain domain = existing(name).orElse(created(name));
-          write.put(
-              withOwners(
-                  domain, Stream.concat(domain.owners().stream(), Stream.of(accountId)).toList()));
+          attempts.add(change.next());
+          write.put(attempts.getLast());
         });
-    return get(name);
+    return attempts.getLast();
   }
 
   /**
@@ -265,11 +316,7 @@ public final class Domains implements KeyCreations {
                     .addOwners(accountId)
                     .addAllCreatedBy(createdBy));
     Domain claim =
-        keys.withGenerated(
-            withReturnPath(pending, returnPath.orElse(defaultReturnPath(name))),
-            "",
-            KeyAlgorithm.RSA,
-            "");
+        keys.withGenerated(withReturnPath(pending, returnPath), "", KeyAlgorithm.RSA, "");
     store.<AccountException>edit(
         name,
         write -> {
@@ -308,9 +355,11 @@ public final class Domains implements KeyCreations {
         write -> {
           List<Domain> claims = store.claims(name);
           if (claims.isEmpty() && store.named(name).isEmpty()) {
-            throw new AccountException(Reason.UNKNOWN, "the cluster has no domain " + name);
+            throw new AccountException(
+                Reason.UNKNOWN, UnknownName.DOMAIN.text(name, store.names().toList()));
           }
           claims.forEach(write::delete);
+          store.rows(name).stream().filter(store::isDuplicate).forEach(write::delete);
           existing(name).ifPresent(domain -> delete(write, domain));
           if (release && store.named(name).isPresent()) {
             write.release();
@@ -326,6 +375,7 @@ public final class Domains implements KeyCreations {
   /** Frees the name of a domain that ends, if that gives nobody a new right. */
   void returnToParent(DomainStore.Transaction write, Domain domain) {
     if (domain.isActive()
+        && !store.isDuplicate(domain)
         && DomainName.parent(domain.name())
             .flatMap(store::find)
             .filter(parent -> parent.active() && parent.accounts().equals(domain.owners()))
@@ -363,6 +413,32 @@ public final class Domains implements KeyCreations {
                 }));
   }
 
+  /** Removes a domain or claim for the account that has added it. */
+  public void removeOwn(Domain of) throws AccountException, QueueException {
+    store.<AccountException>edit(
+        of.name(),
+        write -> {
+          Domain domain = current(of);
+          if (!domain.stored().getSelfService()) {
+            throw new AccountException(
+                Reason.FORBIDDEN,
+                "the operator has given the account %s, and only the operator can remove it"
+                    .formatted(domain.name()));
+          }
+          delete(write, domain);
+        });
+  }
+
+  /** Reads a domain again. The rights of the caller can depend on its owners, so they must stay. */
+  private Domain current(Domain of) throws AccountException {
+    return store
+        .withId(of.id())
+        .filter(found -> found.owners().equals(of.owners()))
+        .orElseThrow(() ->
+            new AccountException(
+                Reason.CHANGED, of.name() + " was removed meanwhile, or has other owners now"));
+  }
+
   /**
    * Calls {@link #removeOwner} for all domains of a removed account, and returns them as they were.
    */
@@ -393,30 +469,69 @@ public final class Domains implements KeyCreations {
   }
 
   /**
-   * Generates a key, which signs as soon as its record is visible. A missing domain is added.
+   * Generates a key, which signs as soon as its record is visible.
    *
    * @param selector empty for a new one
+   * @param mayAdd whether a missing domain is added, unless it was removed
    */
-  public DkimKey generateKey(String name, String selector, KeyAlgorithm algorithm)
+  public DkimKey generateKey(String name, String selector, KeyAlgorithm algorithm, boolean mayAdd)
       throws AccountException, QueueException, SecretsUnavailableException {
     keys.checkStorable();
-    List<Domain> attempts = new ArrayList<>();
-    store.<AccountException>edit(
-        name,
-        write -> {
-          attempts.add(keys.withGenerated(existingOrCreated(name), selector, algorithm, ""));
-          write.put(attempts.getLast());
-        });
-    return attempts.getLast().keys().getLast();
+    return change(
+            name,
+            () ->
+                keys.withGenerated(
+                    mayAdd && store.named(name).isEmpty() ? existingOrCreated(name) : get(name),
+                    selector,
+                    algorithm,
+                    ""))
+        .keys()
+        .getLast();
   }
 
   /**
-   * Imports a key, which signs at once. A missing domain is added. Does nothing if the domain has
-   * the same key.
+   * Imports a key, which signs at once. Does nothing if the domain has the same key.
    *
    * @param pem private key, PKCS#8 or PKCS#1
+   * @param mayAdd whether a missing domain is added
    */
-  public DkimKey importKey(String name, String selector, String pem)
+  public DkimKey importKey(String name, String selector, String pem, boolean mayAdd)
+      throws AccountException, QueueException, SecretsUnavailableException {
+    return importKey(name, selector, pem, _ -> mayAdd ? existingOrCreated(name) : get(name));
+  }
+
+  /** Like {@link #importKey}, but never brings back a key that was removed. */
+  DkimKey importFile(String name, String selector, String pem)
+      throws AccountException, QueueException, SecretsUnavailableException {
+    return importKey(
+        name,
+        selector,
+        pem,
+        write -> {
+          Domain domain = existingOrCreated(name);
+          if (domain.key(selector).isEmpty()) {
+            checkNeverRemoved(name, selector);
+            write.requireNeverRemoved(selector); // The replica of this node can lag.
+          }
+          return domain;
+        });
+  }
+
+  /** A deployment gives an old file a new time, and the domain can have another owner by now. */
+  private void checkNeverRemoved(String name, String selector) throws AccountException {
+    if (store.wasRemoved(name, selector)) {
+      throw new AccountException(
+          Reason.EXISTS, "this key was removed; delete the file, or use \"mailraft dkim import\"");
+    }
+  }
+
+  /** Choice of the domain that gets an imported key. */
+  @FunctionalInterface
+  private interface ImportTarget {
+    Domain find(DomainStore.Transaction write) throws AccountException;
+  }
+
+  private DkimKey importKey(String name, String selector, String pem, ImportTarget target)
       throws AccountException, QueueException, SecretsUnavailableException {
     DkimKeyPair pair;
     try {
@@ -428,7 +543,7 @@ public final class Domains implements KeyCreations {
     store.<AccountException>edit(
         name,
         write -> {
-          Domain domain = existingOrCreated(name);
+          Domain domain = target.find(write);
           if (domain
               .key(selector)
               .filter(key -> key.stored().getRecord().equals(pair.record()))
@@ -458,17 +573,13 @@ public final class Domains implements KeyCreations {
     store.<AccountException>edit(
         of.name(),
         write -> {
-          Domain before =
-              store
-                  .withId(of.id())
-                  .filter(found ->
-                      found.keys().stream().anyMatch(DkimKey::signs)
-                          || found.keys().stream().noneMatch(DkimKey::waits))
-                  .orElseThrow(() ->
-                      new AccountException(
-                          Reason.UNKNOWN,
-                          of.name()
-                              + " has no signing key to replace; its key still waits for its record"));
+          Domain before = current(of);
+          if (before.keys().stream().noneMatch(DkimKey::signs)
+              && before.keys().stream().anyMatch(DkimKey::waits)) {
+            throw new AccountException(
+                Reason.UNKNOWN,
+                of.name() + " has no signing key to replace; its key still waits for its record");
+          }
           Domain domain =
               before.keys().stream().anyMatch(DkimKey::signs)
                   ? before
@@ -492,15 +603,16 @@ public final class Domains implements KeyCreations {
 
   /** Removes a key, and returns it. */
   public DkimKey removeKey(String name, String selector) throws AccountException, QueueException {
-    DkimKey removed = key(get(name), selector);
+    List<DkimKey> attempts = new ArrayList<>();
     store.<AccountException>edit(
         name,
         write -> {
           Domain domain = get(name);
+          attempts.add(key(domain, selector));
           write.put(
               domain.withKeys(
                   domain.keys().stream().filter(key -> !key.selector().equals(selector)).toList()));
         });
-    return removed;
+    return attempts.getLast();
   }
 }

@@ -53,12 +53,13 @@ final class KeyFiles {
   }
 
   /**
-   * Imports new files if the directory was changed since the last import, after a failure, or after
-   * a reload.
+   * Imports new files if the directory was changed since the last import, after a failure, after a
+   * reload, and after the stored keys have changed, because a restore replaces them.
    */
   void importNew() {
-    if (reloads != Reloads.count()) {
-      reloads = Reloads.count();
+    long current = Reloads.count() + domains.store().keyChanges();
+    if (reloads != current) {
+      reloads = current;
       imported = Optional.empty();
     }
     Map<Path, String> failed = new TreeMap<>();
@@ -103,19 +104,13 @@ final class KeyFiles {
       long fileMillis = Files.getLastModifiedTime(file).toMillis();
       Optional<DkimKey> stored =
           domains.store().named(domain.get()).flatMap(found -> found.key(selector.get()));
-      // A new node or a deployment gives an old file a new time, and the domain can have another
-      // owner by now.
-      if (stored.isEmpty() && domains.store().wasRemoved(domain.get(), selector.get())) {
-        throw new IOException(
-            "this key was removed; delete the file, or use \"mailraft dkim import\"");
-      }
       if (stored.filter(key -> key.stored().getCreatedMillis() >= fileMillis).isPresent()) {
         return Optional.empty();
       }
       if (Files.size(file) > FILE_BYTES_MAX) {
         throw new IOException("too large for a key");
       }
-      DkimKey key = domains.importKey(domain.get(), selector.get(), Pem.read(file));
+      DkimKey key = domains.importFile(domain.get(), selector.get(), Pem.read(file));
       if (stored.isEmpty()) {
         LOG.info("DKIM key imported domain={} selector={}", domain.get(), key.selector());
         if (domains.get(domain.get()).owners().isEmpty()) {

@@ -228,7 +228,7 @@ class DkimKeysTest {
   @Test
   void a_generated_key_signs_after_its_record_is_visible_and_rotation_replaces_it()
       throws Exception {
-    DkimKey first = keys.generateKey("rotated.example", "", KeyAlgorithm.RSA);
+    DkimKey first = keys.generateKey("rotated.example", "", KeyAlgorithm.RSA, true);
     Await.until(
         TIMEOUT,
         "checked",
@@ -239,7 +239,7 @@ class DkimKeysTest {
     assertThat(select("From: a@other.example\r\n", List.of()).reason())
         .isEqualTo("no key for other.example");
 
-    DkimKey second = keys.generateKey("seen.example", "s1", KeyAlgorithm.ED25519);
+    DkimKey second = keys.generateKey("seen.example", "s1", KeyAlgorithm.ED25519, true);
     dns.txt(second.recordName(), second.stored().getRecord().replace("; ", ";"));
     Await.until(
         TIMEOUT, "signs", () -> state("seen.example", "s1").equals("DKIM_KEY_SIGNING visible"));
@@ -329,7 +329,7 @@ class DkimKeysTest {
   void the_provider_of_the_cluster_document_signs_in_addition() throws Exception {
     Map<String, String> records = new HashMap<>();
     for (String domain : List.of("shop.example", "relay.example")) {
-      keys.importKey(domain, "s1", pem(DkimKeyPair.generate(KeyAlgorithm.RSA)));
+      keys.importKey(domain, "s1", pem(DkimKeyPair.generate(KeyAlgorithm.RSA)), true);
       keysOf(domain).forEach(key -> records.put(key.recordName(), key.stored().getRecord()));
     }
     ContentConverter converter =
@@ -406,7 +406,7 @@ class DkimKeysTest {
               Namespace.ofText("secrets-keys", EntryBackup.BACKUP_OMITTED),
               "n2",
               "0123456789abcdef");
-      assertThatThrownBy(() -> keys.generateKey("refused.example", "", KeyAlgorithm.RSA))
+      assertThatThrownBy(() -> keys.generateKey("refused.example", "", KeyAlgorithm.RSA, true))
           .hasMessageContaining("node n2 has the secrets key 0123456789abcdef");
     } finally {
       liveNodes = List.of("n1");
@@ -438,7 +438,8 @@ class DkimKeysTest {
 
   @Test
   void mail_waits_if_a_node_cannot_read_the_key() throws Exception {
-    keys.importKey("unreadable.example", "s1", pem(DkimKeyPair.generate(KeyAlgorithm.ED25519)));
+    keys.importKey(
+        "unreadable.example", "s1", pem(DkimKeyPair.generate(KeyAlgorithm.ED25519)), true);
     SecretsKey other = SecretsKey.open(directory.resolve("other.key"));
     DkimKeySelector elsewhere =
         new DkimKeySelector(
