@@ -170,6 +170,7 @@ public final class AdminModule {
             context.config(),
             queue,
             security.secretsKey(),
+            security.keyAgreement(),
             context.clock(),
             version,
             backupHistory);

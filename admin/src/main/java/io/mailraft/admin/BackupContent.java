@@ -1,5 +1,6 @@
 package io.mailraft.admin;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.BackupEncoder;
 import io.mailraft.api.backup.BackupEnd;
@@ -30,18 +31,22 @@ public final class BackupContent implements BackupWriter.Output {
   private final Set<String> secretsKeys = new TreeSet<>();
   private final BackupHeader.Builder header;
   private final Optional<SecretsKey> key;
+  private final boolean withKeys;
   private final Parts parts;
 
   /**
    * @param version version of this program
    * @param key authenticates the backup; empty if it is lost
+   * @param withKeys whether the content includes the keys that a restore needs
    */
   public BackupContent(
       MailraftConfig config,
       String version,
       long nowMillis,
       Optional<SecretsKey> key,
+      boolean withKeys,
       Parts parts) {
+    this.withKeys = withKeys;
     this.key = key;
     this.parts = parts;
     this.header =
@@ -82,8 +87,12 @@ public final class BackupContent implements BackupWriter.Output {
 
   /** Passes on the last part. */
   public void end(BackupEnd end) throws IOException, InterruptedException {
+    BackupEnd.Builder last = end.toBuilder().addAllSecretsKeys(secretsKeys);
+    if (withKeys && key.isPresent()) {
+      last.addAllKeys(key.get().export(Sets.union(secretsKeys, Set.of(header.getSecretsKey()))));
+    }
     encoder.end(
-        end.toBuilder().addAllSecretsKeys(secretsKeys).build(),
+        last.build(),
         hashed ->
             key.map(used ->
                     ByteString.copyFrom(mac(used, header.getSecretsKey(), hashed).orElseThrow()))

@@ -6,7 +6,6 @@ import static io.mailraft.admin.call.ErrorStatus.respond;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.api.admin.BackupPart;
@@ -26,8 +25,8 @@ import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.security.secrets.SecretsKey;
+import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.io.IOException;
-import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -51,6 +50,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   private final MailraftConfig config;
   private final QueueAdministration queue;
   private final SecretsKey key;
+  private final SecretsKeyAgreement agreement;
   private final InstantSource clock;
   private final String version;
   private final BackupHistory history;
@@ -63,6 +63,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
       MailraftConfig config,
       QueueAdministration queue,
       SecretsKey key,
+      SecretsKeyAgreement agreement,
       InstantSource clock,
       String version,
       BackupHistory history) {
@@ -70,6 +71,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
     this.config = config;
     this.queue = queue;
     this.key = key;
+    this.agreement = agreement;
     this.clock = clock;
     this.version = version;
   }
@@ -99,7 +101,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         .name("backup")
         .start(() -> {
           try {
-            write(request.getQueue(), outdated, call, ready);
+            write(request, outdated, call, ready);
           } catch (CancelledException _) {
             LOG.info("backup cancelled by its client");
           } catch (IOException | StoreException e) {
@@ -152,23 +154,28 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   }
 
   private void write(
-      boolean withQueue,
+      CreateBackupRequest request,
       String outdated,
       ServerCallStreamObserver<BackupPart> call,
       Semaphore ready)
       throws IOException, InterruptedException {
     BackupContent content =
         new BackupContent(
-            config, version, clock.millis(), Optional.of(key), part -> send(part, call, ready));
+            config,
+            version,
+            clock.millis(),
+            Optional.of(key),
+            request.getWithKeys(),
+            part -> send(part, call, ready));
     content
         .header()
         .setLevel(queue.formatLevel())
-        .setQueue(withQueue)
+        .setQueue(request.getQueue())
         .setShards(queue.members().shards())
         .setOutdated(outdated);
     String id = content.header().getId();
-    LOG.info("backup begins id={}", id);
-    BackupEnd end = queue.backup().write(withQueue, content);
+    LOG.info("backup begins id={} withKeys={}", id, request.getWithKeys());
+    BackupEnd end = queue.backup().write(request.getQueue(), content);
     content.end(end);
     call.onCompleted();
     LOG.info(
@@ -219,65 +226,12 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
             throw new IllegalArgumentException(
                 "the header is not that of backup " + request.getBackup());
           }
-          checkKeys(request, header, record(request.getEnd()).getEnd());
+          new RestoreKeys(key, request.getKeysList())
+              .check(request, header, record(request.getEnd()).getEnd(), agreement);
           queue.restorer().begin(header, request.getWithoutSecrets());
           LOG.info("restore begins backup={}", header.getId());
           return BeginRestoreResponse.getDefaultInstance();
         });
-  }
-
-  /** Checks that a backup is authentic, and that this node can read its secrets. */
-  private void checkKeys(BeginRestoreRequest request, BackupHeader header, BackupEnd end) {
-    Optional<byte[]> mac = BackupContent.mac(key, header.getSecretsKey(), end);
-    if (mac.isPresent() && !MessageDigest.isEqual(mac.get(), end.getMac().toByteArray())) {
-      throw error(
-          Status.FAILED_PRECONDITION,
-          "the backup is not authentic: it was changed after it was written; use another one");
-    }
-    if (header.getSecretsKey().isEmpty() && !request.getUnverified()) {
-      throw error(
-          Status.FAILED_PRECONDITION,
-          "the backup was written without the key for secrets, so it cannot be authenticated; if the file was kept safe, restore with --unverified");
-    }
-    if (mac.isEmpty() && !request.getUnverified()) {
-      throw missingKey(
-          "the check that nobody has changed the backup needs",
-          header.getSecretsKey(),
-          header,
-          "--unverified and --without-secrets");
-    }
-    for (String needed : end.getSecretsKeysList()) {
-      if (!request.getWithoutSecrets() && !key.fingerprints().contains(needed)) {
-        throw missingKey(
-            "the secrets and DKIM keys in the backup need", needed, header, "--without-secrets");
-      }
-    }
-    if (mac.isPresent()
-        && !header.getSecretsKey().equals(key.fingerprint())
-        && !request.getOldKey()) {
-      throw error(
-          Status.FAILED_PRECONDITION,
-          ("the backup is authenticated with the key %s, which was replaced since, and anyone with"
-                  + " this key can forge such a file. If the file is from before the rotation and was kept safe,"
-                  + " restore with --old-key")
-              .formatted(header.getSecretsKey()));
-    }
-  }
-
-  private StatusRuntimeException missingKey(
-      String need, String fingerprint, BackupHeader header, String options) {
-    return error(
-        Status.FAILED_PRECONDITION,
-        ("%s the key %s, but this node has the key %s. Stop the node, replace %s by your copy of the file %s of the former node"
-                + " %s, and start the node. If this file is lost, restore with %s")
-            .formatted(
-                need,
-                fingerprint,
-                key.fingerprint(),
-                key.file().toAbsolutePath(),
-                header.getSecretsKeyFile(),
-                header.getNode(),
-                options));
   }
 
   private static BackupRecord record(ByteString bytes) {
@@ -295,7 +249,16 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
         observer,
         () -> {
           List<BackupRecord> records = new ArrayList<>(request.getRecordsCount());
-          request.getRecordsList().forEach(bytes -> records.add(record(bytes)));
+          RestoreKeys keys = new RestoreKeys(key, request.getKeysList());
+          boolean withSecrets =
+              queue
+                  .restorer()
+                  .restore()
+                  .filter(restore -> !restore.getWithoutSecrets())
+                  .isPresent();
+          for (ByteString bytes : request.getRecordsList()) {
+            records.add(keys.convert(record(bytes), withSecrets));
+          }
           boolean complete = queue.restorer().apply(request.getBackup(), records);
           if (complete) {
             LOG.info("restore complete backup={}", request.getBackup());

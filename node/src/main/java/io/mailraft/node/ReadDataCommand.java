@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /**
  * Part of {@code mailraft backup --data-dir} that needs the libraries of a node. It writes the
@@ -20,6 +21,9 @@ import picocli.CommandLine.Command;
  */
 @Command(name = "read-data", description = "Used by \"mailraft backup --data-dir\".")
 final class ReadDataCommand extends LocalCommand {
+  @Option(names = "--with-keys", description = "Includes the key for secrets.")
+  private boolean withKeys;
+
   @Override
   int run(LoadedConfig loaded, PrintStream out, PrintStream err)
       throws IOException, InterruptedException {
@@ -37,6 +41,7 @@ final class ReadDataCommand extends LocalCommand {
               Version.text(),
               InstantSource.system().millis(),
               key(config.secretsKeyFile(), err),
+              withKeys,
               part -> {
                 part.writeTo(out);
                 if (out.checkError()) {

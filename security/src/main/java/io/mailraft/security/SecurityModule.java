@@ -112,6 +112,11 @@ public final class SecurityModule {
     return secretsKey;
   }
 
+  /** Returns the comparison of this key with those of the other nodes. */
+  public SecretsKeyAgreement keyAgreement() {
+    return agreement;
+  }
+
   /** Returns the secrets of the cluster. */
   public SecretStore secrets() {
     return secrets;

@@ -41,8 +41,8 @@ import picocli.CommandLine.Parameters;
       "Writes the state of the cluster to a file, while the cluster works: the cluster document with"
           + " its versions, accounts, secrets, DKIM keys, the suppression list, suspensions and the"
           + " audit log. With --queue, also the queued messages with their content.",
-      "With a passphrase, the whole file is encrypted. Without one, only the secrets are. A restore also needs the"
-          + " key for secrets, which is in a file of each node. The command prints the name of this file.",
+      "With a passphrase, the whole file is encrypted and contains the key for secrets: the file and the passphrase are enough for a restore."
+          + " Without one, only the secrets are encrypted, and a restore also needs their key, which is in a file of each node.",
       "Exit status: 0; 1 if the file cannot be written, or lacks something that --data-dir cannot read; 2 if the command line is wrong; 3 if the"
           + " node cannot be reached, or reaches no majority."
     })
@@ -127,10 +127,10 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
         OutputStream out = Channels.newOutputStream(channel);
         if (cipher.isPresent()) {
           try (OutputStream encrypting = cipher.get().encrypt(out)) {
-            fetch(encrypting);
+            fetch(encrypting, true);
           }
         } else {
-          fetch(out);
+          fetch(out, false);
         }
         channel.force(true);
       }
@@ -143,9 +143,9 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     }
   }
 
-  private void fetch(OutputStream out) throws AdminException, IOException {
+  private void fetch(OutputStream out, boolean withKeys) throws AdminException, IOException {
     if (dataDirectory.isPresent()) {
-      readStoppedNode(dataDirectory.get(), out);
+      readStoppedNode(dataDirectory.get(), out, withKeys);
       return;
     }
     CreateBackupRequest request =
@@ -153,19 +153,23 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
             .setAuthor(CurrentUser.name())
             .setQueue(queue)
             .setForce(force)
+            .setWithKeys(withKeys)
             .build();
     client().stream(
         BackupsGrpc.getCreateBackupMethod(), request, part -> part.getContent().writeTo(out));
   }
 
   /** Uses another process, because commands run without the libraries of a node. */
-  private void readStoppedNode(Path data, OutputStream out) throws IOException {
+  private void readStoppedNode(Path data, OutputStream out, boolean withKeys) throws IOException {
     String home =
         Optional.ofNullable(System.getenv("MAILRAFT_HOME"))
             .orElseThrow(() -> invalid("--data-dir needs the script mailraft"));
     ProcessBuilder reader =
         new ProcessBuilder(Path.of(home, "mailraft").toString(), "read-data")
             .redirectError(ProcessBuilder.Redirect.INHERIT);
+    if (withKeys) {
+      reader.command().add("--with-keys");
+    }
     for (String name : List.of("--config", "--directory")) {
       Optional.ofNullable(commandLine().getParseResult().matchedOption(name))
           .ifPresent(
@@ -200,6 +204,17 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
     }
   }
 
+  private String missingKeyCause(BackupFile backup) {
+    if (!backup.keys().isEmpty()) {
+      return "some of them were encrypted with a key that is not in "
+          + backup.header().getSecretsKeyFile();
+    }
+    return dataDirectory.isPresent()
+        ? "its file cannot be read"
+        : "node %s has the older version %s; upgrade it"
+            .formatted(backup.header().getNode(), backup.header().getVersion());
+  }
+
   private void print(Path file, BackupFile backup) throws IOException {
     BackupHeader header = backup.header();
     BackupEnd end = backup.end();
@@ -214,9 +229,20 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
                 header.getQueue()
                     ? end.getMessages() + " messages"
                     : "no messages (--queue includes them)"));
-    out.println(
-        "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
-            .formatted(header.getSecretsKeyFile(), header.getNode()));
+    if (backup.isSelfContained()) {
+      out.println(
+          "The backup contains the key for secrets. A restore needs only its passphrase; keep a copy of that in another place.");
+    } else {
+      out.println(
+          "A restore needs the key in %s on node %s. Keep a copy of this file in another place."
+              .formatted(header.getSecretsKeyFile(), header.getNode()));
+      if (backup.isEncrypted()) {
+        err()
+            .println(
+                "mailraft: warning: the backup lacks a key for its secrets, because "
+                    + missingKeyCause(backup));
+      }
+    }
     warnIfIncomplete(header, end, err());
     if (!backup.isEncrypted()) {
       err()

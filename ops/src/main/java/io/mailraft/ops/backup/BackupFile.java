@@ -16,6 +16,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Backup file that was read completely, and whose checksum is correct. */
 public final class BackupFile {
@@ -109,6 +110,22 @@ public final class BackupFile {
 
   boolean isEncrypted() {
     return cipher.isPresent();
+  }
+
+  /**
+   * Returns the keys for secrets that the file contains. Those of an unencrypted file do not count:
+   * a forger could otherwise add the key that authenticates the forgery.
+   */
+  public List<ByteString> keys() {
+    return isEncrypted() ? end.getKeysList() : List.of();
+  }
+
+  /** Returns whether the file contains its own key, and that of each of its secrets. */
+  boolean isSelfContained() {
+    return keys().size()
+        == Stream.concat(Stream.of(header.getSecretsKey()), end.getSecretsKeysList().stream())
+            .distinct()
+            .count();
   }
 
   /** Receiver of records. */

@@ -28,6 +28,7 @@ import picocli.CommandLine.Parameters;
     name = "restore",
     description = {
       "Restores a backup into a new cluster. Refuses to change a cluster that is in use.",
+      "A backup with a passphrase contains the key for its secrets, which are then encrypted again with the key of the new cluster. For other backups, the nodes need the key file of the former cluster.",
       "A changed or incomplete file is refused before anything is restored. An interrupted restore can be repeated with the same file.",
       "Exit status: 0; 1 if the file is damaged or the cluster refuses it; 2 if the command line is"
           + " wrong; 3 if the node cannot be reached."
@@ -48,7 +49,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
   @Option(
       names = "--old-key",
       description =
-          "Accepts a backup from before \"mailraft node rotate-keys\". Whoever has the old key could have changed it.")
+          "Accepts a backup whose key this node knows as one that \"mailraft node rotate-keys\" has replaced. Whoever has the old key could have changed it.")
   private boolean oldKey;
 
   @Option(
@@ -108,7 +109,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
             .setAuthor(CurrentUser.name())
             .setWithoutSecrets(withoutSecrets)
             .setOldKey(oldKey)
-            // The passphrase is often on a node, so it is enough only if the key is lost.
+            .addAllKeys(backup.keys())
             .setUnverified(unverified || (withoutSecrets && backup.isEncrypted()))
             .build();
     var _ = rpc(BackupsGrpc.getBeginRestoreMethod(), begin);
@@ -116,6 +117,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
       RestoreRecordsRequest batch =
           RestoreRecordsRequest.newBuilder()
               .setBackup(id)
+              .addAllKeys(backup.keys())
               .addAllRecords(records.stream().map(BackupRecord::toByteString).toList())
               .build();
       var _ = client().call(BackupsGrpc.getRestoreRecordsMethod(), batch, BATCH_TIMEOUT);

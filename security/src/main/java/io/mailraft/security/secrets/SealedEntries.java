@@ -18,12 +18,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Namespaces of the key-value store whose values contain a secret. A rotation encrypts exactly
- * these again, and creates a new authority.
+ * Namespaces of the key-value store whose values contain a secret. A rotation and a restore encrypt
+ * exactly these again. A rotation also creates a new authority.
  *
  * @param <T> type of the values
  */
@@ -148,17 +149,35 @@ public final class SealedEntries<T extends MessageLite> {
   }
 
   private Optional<EntryChange> seal(Row<T> row, SecretsKey key) {
-    String name = bound(row.key());
+    return seal(row.key(), row::value, key, key).map(row::replacement);
+  }
+
+  /** Returns an entry of a backup with its secret, if any, encrypted with another key. */
+  public static EntryChange sealAgain(EntryChange entry, SecretsKey from, SecretsKey to) {
+    return ALL.stream()
+        .filter(kind -> kind.namespace.name().equals(entry.getNamespace()))
+        .flatMap(kind -> kind.seal(entry, from, to).stream())
+        .findFirst()
+        .map(value -> entry.toBuilder().setValue(value.toByteString()).build())
+        .orElse(entry);
+  }
+
+  private Optional<T> seal(EntryChange entry, SecretsKey from, SecretsKey to) {
+    return seal(entry.getKey(), () -> namespace.parse(entry.getKey(), entry.getValue()), from, to);
+  }
+
+  /** Returns the new value of an entry; empty if it stays. */
+  private Optional<T> seal(String key, Supplier<T> stored, SecretsKey from, SecretsKey to) {
+    String name = bound(key);
     try {
-      T value = row.value();
+      T value = stored.get();
       SealedSecret old = secret.apply(value);
-      if (old.getSecretsKey().isEmpty() || old.getSecretsKey().equals(key.fingerprint())) {
+      if (old.getSecretsKey().isEmpty() || old.getSecretsKey().equals(to.fingerprint())) {
         return Optional.empty();
       }
-      return Optional.of(
-          row.replacement(withSecret.apply(value, key.seal(name, key.open(name, old)))));
+      return Optional.of(withSecret.apply(value, to.seal(name, from.open(name, old))));
     } catch (IOException | UnreadableEntryException e) {
-      // The node could not use this secret before, and one entry must not stop the rotation.
+      // No node could use this secret before, and one entry must not stop a rotation or a restore.
       LOG.warn("unreadable secret keeps its key name=\"{}\" cause=\"{}\"", name, e.getMessage());
       return Optional.empty();
     }

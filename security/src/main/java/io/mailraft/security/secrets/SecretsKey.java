@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.crypto.Cipher;
@@ -30,7 +31,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Key that encrypts all secrets of the cluster with AES-256-GCM. The key is the same on all nodes,
- * and is never stored with the secrets. Thread-safe.
+ * and is stored with the secrets only in encrypted backups. Thread-safe.
  *
  * <p>Its file has one key in each line. The first one encrypts. The others only decrypt: earlier
  * keys, for older backups, and the next key during a rotation.
@@ -87,6 +88,32 @@ public final class SecretsKey {
   /** Like {@link #open}, but fails if the file is missing. */
   public static SecretsKey openExisting(Path file) throws IOException {
     return new SecretsKey(file, read(file));
+  }
+
+  /**
+   * Returns the result of {@link #export} as keys, which are in no file.
+   *
+   * @param origin names their backup in messages
+   * @return empty if there are none
+   * @throws IllegalArgumentException if they are no such result
+   */
+  public static Optional<SecretsKey> imported(Path origin, List<ByteString> keys) {
+    if (keys.size() > KEYS_MAX || keys.stream().anyMatch(key -> key.size() != KEY_BYTES)) {
+      throw new IllegalArgumentException(
+          "a backup has at most %d keys, of %d bytes each".formatted(KEYS_MAX, KEY_BYTES));
+    }
+    return keys.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new SecretsKey(origin, keys.stream().map(key -> Key.of(key.toByteArray())).toList()));
+  }
+
+  /** Returns those keys of the file that have one of these fingerprints, in clear. */
+  public List<ByteString> export(Set<String> fingerprints) {
+    return keys.stream()
+        .filter(key -> fingerprints.contains(key.fingerprint()))
+        .map(key -> ByteString.copyFrom(key.spec().getEncoded()))
+        .toList();
   }
 
   private static List<Key> read(Path file) throws IOException {
@@ -238,6 +265,11 @@ public final class SecretsKey {
   /** Returns the fingerprints of all keys, in the order of the file. */
   public List<String> fingerprints() {
     return keys.stream().map(Key::fingerprint).toList();
+  }
+
+  /** Returns whether one of the keys has this fingerprint. */
+  public boolean has(String fingerprint) {
+    return find(fingerprint).isPresent();
   }
 
   /** Returns the file of the key. */

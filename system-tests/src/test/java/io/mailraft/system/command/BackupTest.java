@@ -3,6 +3,7 @@ package io.mailraft.system.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mailraft.api.BackupEncoder;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupRecord;
@@ -17,6 +18,7 @@ import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;
 import io.mailraft.testkit.cluster.DeliveryLedger;
 import io.mailraft.testkit.cluster.LocalCluster;
+import io.mailraft.testkit.cluster.NodeEnvironment;
 import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.testkit.cluster.SmtpClientSession;
 import io.mailraft.testkit.cluster.TestMessage;
@@ -32,7 +34,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Matcher;
@@ -68,8 +73,11 @@ class BackupTest {
   }
 
   private LocalCluster start() throws Exception {
-    LocalCluster cluster =
-        LocalCluster.create(LocalCluster.Options.of(1, sink.port()).withShards(2));
+    return start(LocalCluster.Options.of(1, sink.port()).withShards(2));
+  }
+
+  private static LocalCluster start(LocalCluster.Options options) throws Exception {
+    LocalCluster cluster = LocalCluster.create(options);
     try {
       cluster.startAll(ClusterRun.TIMEOUT);
       return cluster;
@@ -122,6 +130,16 @@ class BackupTest {
     return Files.write(backup.resolveSibling("forged"), encoder.take().toByteArray());
   }
 
+  /** Returns an unencrypted file that contains its key, as a forger would write it. */
+  private static Path decrypted(Path backup, String passphrase) throws Exception {
+    BackupFile original = BackupFile.open(backup, Optional.of(passphrase));
+    BackupEncoder encoder = new BackupEncoder();
+    encoder.add(BackupRecord.newBuilder().setHeader(original.header()).build());
+    original.read(batch -> batch.stream().filter(BackupRecord::hasChange).forEach(encoder::add));
+    encoder.end(original.end(), BackupEnd::getMac);
+    return Files.write(backup.resolveSibling("decrypted"), encoder.take().toByteArray());
+  }
+
   @Test
   void backups_from_before_and_after_a_rotation_are_restored() throws Exception {
     String older = directory.resolve("older.backup").toString();
@@ -149,10 +167,15 @@ class BackupTest {
       assertThat(run(node, 2, "backup", "--passphrase-file", brief, later.toString()))
           .contains("too short");
       assertThat(run(node, 0, "backup", "--passphrase-file", passphrase, later.toString()))
+          .contains("contains the key for secrets")
           .doesNotContain("warning");
       Files.copy(node.dataDirectory().resolve("secrets.key"), key);
     }
     assertThat(Files.readString(later, ISO_8859_1)).doesNotContain("example", "suppression");
+    assertThat(BackupFile.open(Path.of(older), Optional.empty()).end().getKeysList()).isEmpty();
+    // The rotation has encrypted all secrets again, so the earlier key is not needed.
+    assertThat(BackupFile.open(later, Optional.of("correct horse battery")).keys())
+        .containsExactly(ByteString.fromHex(Files.readAllLines(key).getFirst()));
     byte[] content = Files.readAllBytes(later);
     Path truncated =
         Files.write(directory.resolve("truncated"), Arrays.copyOf(content, content.length - 1));
@@ -168,7 +191,7 @@ class BackupTest {
           .contains("not an encrypted backup");
       assertThat(run(node, 1, "restore", truncated.toString(), "--passphrase-file", passphrase))
           .contains("damaged");
-      assertThat(run(node, 1, "restore", file, "--passphrase-file", passphrase))
+      assertThat(run(node, 1, "restore", decrypted(later, "correct horse battery").toString()))
           .contains("nobody has changed the backup", "--without-secrets");
       run(node, 0, "restore", file, "--passphrase-file", passphrase, "--without-secrets");
       assertThat(run(node, 0, "suppression", "list")).contains("ada@example.net");
@@ -187,9 +210,11 @@ class BackupTest {
   }
 
   @Test
-  void an_ses_key_works_after_a_rotation_and_a_restore() throws Exception {
-    Path backup = directory.resolve("cluster.backup");
-    Path key = directory.resolve("secrets.key");
+  void the_passphrase_is_enough_for_three_nodes_with_a_key_of_their_own() throws Exception {
+    String backup = directory.resolve("cluster.backup").toString();
+    String passphrase =
+        Files.writeString(directory.resolve("passphrase"), "correct horse battery").toString();
+    List<String> oldKeys;
     Properties printed = new Properties();
     SesSigner signer;
     try (LocalCluster lost = start()) {
@@ -204,20 +229,51 @@ class BackupTest {
           .containsPattern(signer.keyId() + " +SES ");
       run(node, 0, "node", "rotate-keys");
       assertThat(status(signer, node)).isEqualTo(200);
-      run(node, 0, "backup", backup.toString());
-      Files.copy(node.dataDirectory().resolve("secrets.key"), key);
+      node.kill();
+      // As before a rotation: the first key has encrypted no secret yet.
+      Path key = node.dataDirectory().resolve("secrets.key");
+      oldKeys =
+          Files.readAllLines(
+              Files.writeString(key, "ab".repeat(32) + "\n" + Files.readString(key)));
+      assertThat(
+              CommandResult.expectLocal(
+                  0,
+                  node,
+                  "backup",
+                  backup,
+                  "--passphrase-file",
+                  passphrase,
+                  "--data-dir",
+                  node.dataDirectory().toString(),
+                  "-c",
+                  node.configFile().toString()))
+          .contains("contains the key for secrets");
     }
-    assertThat(Files.readString(backup, ISO_8859_1))
-        .contains(signer.keyId())
-        .doesNotContain(signer.secret());
-    // Without the earlier key, the secret is readable only if the rotation has encrypted it again.
-    Files.writeString(key, Files.readAllLines(key).getFirst());
+    Path ownKey = Files.writeString(directory.resolve("own.key"), "cd".repeat(32));
+    Files.setPosixFilePermissions(ownKey, PosixFilePermissions.fromString("r--------"));
+    NodeEnvironment readOnly =
+        NodeEnvironment.DEFAULT.withVariables(
+            Map.of("MAILRAFT_CONFIG_NODE_SECRETSKEYFILE", ownKey.toString()));
 
-    try (LocalCluster cluster = start()) {
-      NodeProcess node = cluster.node("n1");
-      useKey(cluster, key);
-      run(node, 0, "restore", backup.toString());
-      Await.until(ClusterRun.TIMEOUT, "the key works", () -> status(signer, node) == 200);
+    try (LocalCluster cluster =
+        start(
+            LocalCluster.Options.of(3, sink.port())
+                .withShards(2)
+                .withEnvironments(Map.of("n1", readOnly, "n2", readOnly, "n3", readOnly)))) {
+      run(cluster.node("n2"), 0, "restore", backup, "--passphrase-file", passphrase);
+      for (NodeProcess node : cluster.nodes()) {
+        Await.until(ClusterRun.TIMEOUT, "the key works", () -> status(signer, node) == 200);
+      }
+      assertThat(ownKey).hasContent("cd".repeat(32));
+      Path again = directory.resolve("again.backup");
+      run(cluster.node("n1"), 0, "backup", again.toString());
+      String stored = Files.readString(again, ISO_8859_1) + run(cluster.node("n1"), 0, "audit");
+      for (String key : oldKeys) {
+        byte[] bytes = HexFormat.of().parseHex(key);
+        assertThat(stored)
+            .doesNotContain(
+                key, new String(bytes, ISO_8859_1), Base64.getEncoder().encodeToString(bytes));
+      }
     }
   }
 
