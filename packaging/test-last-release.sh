@@ -246,6 +246,7 @@ restore() {
 upgrade_three_nodes() {
   local each senders=()
   invite_machines
+  on 1 systemctl restart mailraft # The last release uses its new address only after a start.
   join_machine 2
   join_machine 3
   set_up_cluster

@@ -43,6 +43,13 @@ getent passwd mailraft >/dev/null ||
     --comment 'Mailraft mail relay' mailraft || exit 1
 # The node must not run while its jars are replaced: it would load classes of two versions.
 if [ "$1" -gt 1 ] && [ -d /run/systemd/system ]; then
+  # Other statuses mean that the node does not answer. A broken node must not prevent the installation of another version.
+  status=0
+  ! systemctl is-active --quiet mailraft.service || reason="$(/usr/bin/mailraft node can-stop 2>&1)" || status=$?
+  if [ "$status" = 1 ]; then
+    echo "$reason To change the package nevertheless, first run: systemctl stop mailraft" >&2
+    exit 1
+  fi
   systemctl stop mailraft.service || :
 fi
 
@@ -54,8 +61,16 @@ if [ "$1" = 1 ]; then
 fi
 
 %preun
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
+  status=0
+  ! systemctl is-active --quiet mailraft.service || reason="$(/usr/bin/mailraft node can-stop 2>&1)" || status=$?
+  if [ "$status" = 1 ]; then
+    echo "$reason To change the package nevertheless, first run: systemctl stop mailraft" >&2
+    exit 1
+  fi
+  systemctl stop mailraft.service || :
+fi
 if [ "$1" = 0 ]; then
-  [ ! -d /run/systemd/system ] || systemctl stop mailraft.service || :
   systemctl --quiet --no-reload disable mailraft.service || :
 fi
 

@@ -130,7 +130,6 @@ class Year:
         self.publish_records(first, f'mailraft setup --hostname {first.hostname} --domain example.com --to ada@example.net --accept-terms --wait 5m'
                                     f' --acme-directory {surroundings.ACME_DIRECTORY}')
         tokens = [first.run(f'mailraft node token --address {first.address}:7100'), first.run('mailraft node token')]
-        first.run('systemctl restart mailraft')
         for machine, token in zip(self.machines[1:], tokens):
             machine.run('systemctl stop mailraft && mailraft node join && systemctl start mailraft', token)
             self.publish_records(machine, f'mailraft setup --hostname {machine.hostname} --to ada@example.net --wait 5m')

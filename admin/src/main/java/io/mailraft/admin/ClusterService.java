@@ -6,6 +6,8 @@ import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.diagnose.QuotaRpc;
 import io.mailraft.admin.document.ClusterNotices;
+import io.mailraft.api.admin.CheckStopRequest;
+import io.mailraft.api.admin.CheckStopResponse;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.DismissAlertsRequest;
 import io.mailraft.api.admin.DismissAlertsResponse;
@@ -143,6 +145,20 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
         .ifPresent(pending -> status.setConfirmUntilMillis(pending.untilMillis()));
     status.setTolerance(ToleranceReport.of(status.build()));
     observer.onNext(status.build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void checkStop(CheckStopRequest request, StreamObserver<CheckStopResponse> observer) {
+    String node = config.node().id();
+    boolean isOnly =
+        queue.members().present().stream().allMatch(member -> member.name().equals(node));
+    observer.onNext(
+        CheckStopResponse.newBuilder()
+            .setNode(node)
+            .setOnlyNode(isOnly)
+            .setObstacle(isOnly ? "" : new DrainProgress(queue).stopObstacle(node))
+            .build());
     observer.onCompleted();
   }
 

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Progress of the draining nodes, for the status. */
+/** Progress of the draining nodes, and whether a node can be stopped. */
 final class DrainProgress {
   private final QueueAdministration queue;
   private final NodeQuestions nodes;
@@ -36,9 +36,7 @@ final class DrainProgress {
     if (state.drains().isEmpty()) {
       return Map.of();
     }
-    NodeQuestion question =
-        NodeQuestion.newBuilder().setClaims(ClaimsQuestion.getDefaultInstance()).build();
-    Map<String, NodeAnswer> answers = nodes.ask(question).byNode();
+    Map<String, NodeAnswer> answers = askForClaims();
     Map<String, NodeDrain> drains = new TreeMap<>();
     state
         .drains()
@@ -52,6 +50,17 @@ final class DrainProgress {
                   .build());
         });
     return Collections.unmodifiableMap(drains);
+  }
+
+  private Map<String, NodeAnswer> askForClaims() {
+    return nodes
+        .ask(NodeQuestion.newBuilder().setClaims(ClaimsQuestion.getDefaultInstance()).build())
+        .byNode();
+  }
+
+  /** Returns why a group would have no majority without a node, which need not drain. */
+  String stopObstacle(String node) {
+    return stopObstacle(node, askForClaims(), queue.cluster().drains().keySet());
   }
 
   /**

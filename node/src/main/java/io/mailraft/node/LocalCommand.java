@@ -152,11 +152,12 @@ abstract class LocalCommand {
   /** Returns the end of a sentence that says how to restart the node. */
   final String restartAdvice() {
     if (!isInstalled()) {
-      return "stop the node, and run: " + startCommand();
+      return "stop the node if \"%s\" agrees, and run: %s"
+          .formatted(ShellCommand.of("mailraft node can-stop") + nodeOptions(), startCommand());
     }
     return Files.isDirectory(Path.of("/run/systemd/system"))
-        ? "run: systemctl restart mailraft"
-        : "restart the node or its container";
+        ? "run: mailraft node can-stop && systemctl restart mailraft"
+        : "restart the node or its container if \"mailraft node can-stop\" agrees";
   }
 
   /** Returns the options with which another command selects this node, after a blank. */

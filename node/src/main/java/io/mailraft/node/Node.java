@@ -22,6 +22,7 @@ import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.node.HttpConfig;
+import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.delivery.Claim;
@@ -63,6 +64,7 @@ import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.model.QueueSettings;
+import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.shard.claim.OutageRecovery;
 import io.mailraft.queue.submit.MessageSubmission;
@@ -77,7 +79,6 @@ import io.mailraft.security.SecurityModule;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.ClientConnection;
-import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.domain.DkimKeySelector;
 import io.mailraft.security.domain.DomainsOfKeys;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -554,8 +555,16 @@ public final class Node implements AutoCloseable {
   public void follow(ConfigSources sources, String restartAdvice, String nodeOptions)
       throws IOException {
     firstStart.setNodeOptions(nodeOptions);
-    FileWatcher.Reload reload = () -> queue.peerCertificates().orElseThrow().reload();
-    config.cluster().tls().ifPresent(files -> settings.followCertificates(files, reload));
+    // A single node gets its certificate with its first join token.
+    settings.followCertificates(
+        config.cluster().tls().orElse(PeerCertificateFiles.issued(config.node().dataDir())),
+        () -> {
+          Optional<PeerCertificates> used = queue.peerCertificates();
+          if (used.isPresent()) {
+            used.get().reload();
+          }
+          return used.isPresent();
+        });
     settings.follow(sources, loaded, restartAdvice, queue.joined());
     RunningSettings.publish(loaded);
   }

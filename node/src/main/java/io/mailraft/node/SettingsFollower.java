@@ -130,8 +130,8 @@ final class SettingsFollower {
   }
 
   /** Watches the certificate for connections between nodes. */
-  void followCertificates(PeerCertificateFiles files, FileWatcher.Reload reload) {
-    certificates.add(
+  void followCertificates(PeerCertificateFiles files, FileWatcher.PartialReload reload) {
+    certificates.addPartial(
         "certificate " + files.certificate() + " for connections between nodes",
         () -> List.of(files.certificate(), files.key(), files.authority()),
         reload);

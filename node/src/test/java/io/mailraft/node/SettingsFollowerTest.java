@@ -67,7 +67,11 @@ class SettingsFollowerTest {
           new SettingsFollower(
               ConfigLoader.load(sources).settings(), tasks, NO_CLUSTER, (_, _) -> false);
       follower.followCertificates(
-          new PeerCertificateFiles(pem, pem, pem), () -> isReloaded.set(true));
+          new PeerCertificateFiles(pem, pem, pem),
+          () -> {
+            isReloaded.set(true);
+            return true;
+          });
       follower.follow(sources, ConfigLoader.load(sources), "restart it", joined);
 
       Files.writeString(settings, "log: { subjects: true }\n");

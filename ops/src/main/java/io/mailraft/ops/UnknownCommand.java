@@ -41,8 +41,10 @@ final class UnknownCommand {
           entry("config validate", use("config check", "config apply --dry-run")),
           entry("config reload", RELOAD),
           entry("reload", RELOAD),
-          entry("restart", "run \"systemctl restart mailraft\""),
-          entry("stop", "run \"systemctl stop mailraft\", or send the node SIGTERM"));
+          entry("restart", "run \"mailraft node can-stop && systemctl restart mailraft\""),
+          entry(
+              "stop",
+              "check with \"mailraft node can-stop\", then run \"systemctl stop mailraft\", or send the node SIGTERM"));
 
   private UnknownCommand() {}
 

@@ -1,11 +1,13 @@
 package io.mailraft.queue;
 
+import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.operation.Drains;
 import io.mailraft.queue.raft.auth.NodeAdmission;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.recovery.BackupRestorer;
+import java.io.IOException;
 import java.util.Optional;
 
 /** Members of the cluster, their certificates, and the admission of new nodes. Thread-safe. */
@@ -18,6 +20,16 @@ public interface ClusterMembership extends ClusterControl {
 
   /** Returns the address on which this process listens for other nodes. */
   HostPort address();
+
+  /**
+   * Makes the only node of a cluster listen for other nodes at an address, with TLS.
+   *
+   * @param listen address of the port, if it differs
+   * @param issued certificate from the cluster, for a node that uses none yet
+   * @throws IOException if the address cannot be bound
+   */
+  void listenAt(HostPort address, Optional<HostPort> listen, PeerCertificateFiles issued)
+      throws IOException;
 
   /** Accepts requests of new nodes from now on. */
   void admit(NodeAdmission admission);

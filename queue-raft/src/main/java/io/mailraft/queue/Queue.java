@@ -16,6 +16,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.stored.StoredIncidents;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.claim.ClaimReceiver;
 import io.mailraft.queue.claim.ClaimReceivers;
@@ -755,6 +756,12 @@ public final class Queue
   @Override
   public HostPort address() {
     return replicas.host().address();
+  }
+
+  @Override
+  public void listenAt(HostPort address, Optional<HostPort> listen, PeerCertificateFiles issued)
+      throws IOException {
+    replicas.host().listenAt(address, listen, issued);
   }
 
   @Override

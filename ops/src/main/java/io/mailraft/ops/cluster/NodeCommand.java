@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       NodeTokenCommand.class,
       NodeCommand.Join.class,
+      NodeCanStopCommand.class,
       NodeDrainCommand.class,
       NodeUndrainCommand.class,
       NodeRemoveCommand.class,

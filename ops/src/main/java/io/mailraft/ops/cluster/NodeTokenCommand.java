@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
       "Prints a token with which one new machine joins the cluster: \"mailraft node join\" asks for it. The"
           + " token works once. It gives access to the keys of the cluster, so send it like a password.",
       "The first token of a cluster needs --address, because a new node listens only on loopback."
-          + " Restart the node afterwards if the command says so.",
+          + " A single node listens there at once, and needs no restart.",
       "Exit status: 0; 1 if the node cannot create a token; 2 if the command line is wrong; 3 if the"
           + " node selected by --server cannot be reached."
     })
@@ -28,8 +28,8 @@ final class NodeTokenCommand extends AdminCommand implements Callable<Integer> {
       paramLabel = "HOST:PORT",
       defaultValue = "",
       description =
-          "New address under which the other nodes reach the node that creates the token. It uses"
-              + " this address after its next start.")
+          "New address under which the other nodes reach the node that creates the token. If the cluster"
+              + " has several nodes, it uses this address after its next start.")
   private String address = "";
 
   @Option(
@@ -51,14 +51,11 @@ final class NodeTokenCommand extends AdminCommand implements Callable<Integer> {
           PrintWriter notes = err();
           if (response.getRestart()) {
             notes.println(
-                "First restart "
-                    + response.getNode()
-                    + ": until then, other nodes cannot reach it at "
-                    + response.getAddress()
-                    + ".");
+                "First restart %s: until then, other nodes cannot reach it at %s. If this is no address of its machine, first correct --address, or set cluster.listen."
+                    .formatted(response.getNode(), response.getAddress()));
           }
           notes.println(
-              "Then run \"mailraft node join\" on the new machine, until "
+              "Run \"mailraft node join\" on the new machine, until "
                   + ConsoleText.time(response.getUntilMillis())
                   + ". Token:");
           notes.flush();

@@ -15,6 +15,7 @@ import java.time.InstantSource;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +51,7 @@ public final class CertificateRenewal {
    * @param node name of this node
    * @param files files of the certificate
    * @param secretsKeyFile file of the secrets key of a node with a certificate
-   * @param inForce address on which this process listens for other nodes
+   * @param inForce address for other nodes with which this process has started
    * @param address returns the address of this node after its next start
    * @param clock clock of the cluster
    */
@@ -71,9 +72,20 @@ public final class CertificateRenewal {
     this.clock = clock;
   }
 
-  /** Starts the checks. */
-  public void start(PeriodicTasks tasks) {
-    tasks.every("certificate-renewal", INTERVAL, () -> renewIfNeeded(address.get().host()));
+  /**
+   * Starts the checks.
+   *
+   * @param isUsed returns whether the node uses a certificate from the cluster
+   */
+  public void start(PeriodicTasks tasks, BooleanSupplier isUsed) {
+    tasks.every(
+        "certificate-renewal",
+        INTERVAL,
+        () -> {
+          if (isUsed.getAsBoolean()) {
+            renewIfNeeded(address.get().host());
+          }
+        });
   }
 
   /**

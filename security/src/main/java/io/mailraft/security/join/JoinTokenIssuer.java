@@ -17,6 +17,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -37,12 +38,14 @@ public final class JoinTokenIssuer {
   private final CertificateRenewal certificate;
   private final JoinTokens tokens;
   private final List<InetAddress> local;
+  private final Predicate<HostPort> listen;
   private final InstantSource clock;
 
   /**
    * @param node name of this node
    * @param cluster name of the cluster
    * @param local addresses of this machine, to suggest one
+   * @param listen makes a single node admit others at an address; returns false if it cannot
    * @param clock clock of the cluster
    */
   public JoinTokenIssuer(
@@ -53,6 +56,7 @@ public final class JoinTokenIssuer {
       CertificateRenewal certificate,
       JoinTokens tokens,
       List<InetAddress> local,
+      Predicate<HostPort> listen,
       InstantSource clock) {
     this.node = node;
     this.cluster = cluster;
@@ -61,6 +65,7 @@ public final class JoinTokenIssuer {
     this.certificate = certificate;
     this.tokens = tokens;
     this.local = List.copyOf(local);
+    this.listen = listen;
     this.clock = clock;
   }
 
@@ -126,6 +131,11 @@ public final class JoinTokenIssuer {
     if (!next.equals(current)) {
       queue.members().changeAddress(node, next);
     }
+    // No other node could accept mail during a restart of a single one.
+    boolean listens =
+        queue.members().present().size() == 1
+            ? listen.test(next)
+            : used.isPresent() && next.equals(queue.address());
     long untilMillis = clock.instant().plus(validity).toEpochMilli();
     List<Member> contacts = contacts();
     JoinToken token =
@@ -143,7 +153,7 @@ public final class JoinTokenIssuer {
         .setUntilMillis(untilMillis)
         .setNode(node)
         .setAddress(next.toString())
-        .setRestart(used.isEmpty() || !next.equals(queue.address()))
+        .setRestart(!listens)
         .build();
   }
 

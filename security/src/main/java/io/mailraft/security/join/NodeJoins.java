@@ -1,5 +1,6 @@
 package io.mailraft.security.join;
 
+import com.google.common.base.Throwables;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
@@ -20,9 +21,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Admission of new nodes, the certificate of this one, and the rotation of the keys. */
 public final class NodeJoins {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeJoins.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final MailraftConfig config;
@@ -37,6 +41,7 @@ public final class NodeJoins {
   private final RotationMember rotationMember;
   private final RotationLeader rotationLeader;
   private volatile Optional<String> secretsKeyFailure = Optional.empty();
+  private volatile BiConsumer<String, String> onJoin = (_, _) -> {};
   private volatile long flushedAuthorityRevision;
 
   public NodeJoins(
@@ -72,6 +77,7 @@ public final class NodeJoins {
             certificate,
             tokens,
             SystemSource.defaults(),
+            this::listenAt,
             clock);
     this.agreement = agreement;
     Path data = config.node().dataDir();
@@ -126,9 +132,8 @@ public final class NodeJoins {
    * joins its cluster: other nodes reject an expired certificate.
    */
   public void renewCertificate(PeriodicTasks tasks) {
-    if (queue.peerCertificates().filter(PeerCertificates::issued).isPresent()) {
-      certificate.start(tasks);
-    }
+    certificate.start(
+        tasks, () -> queue.peerCertificates().filter(PeerCertificates::issued).isPresent());
   }
 
   /**
@@ -158,6 +163,28 @@ public final class NodeJoins {
     keys.every("join-token-cleanup", INTERVAL, () -> tokens.deleteUsed(config.node().id()));
     keys.every("key-rotation-member", INTERVAL, rotationMember::review);
     keys.every("key-rotation-leader", INTERVAL, rotationLeader::review);
+    this.onJoin = onJoin;
+    admit();
+  }
+
+  /** Admits nodes at an address from now on. Returns false if that needs a restart. */
+  private boolean listenAt(HostPort address) {
+    try {
+      queue.listenAt(
+          address, config.cluster().listen(), PeerCertificateFiles.issued(config.node().dataDir()));
+    } catch (IOException e) {
+      // The settings of the next start can have another cluster.listen.
+      LOG.warn(
+          "cannot listen for other nodes address={} error=\"{}\"",
+          config.cluster().listen().orElse(address),
+          Throwables.getRootCause(e).getMessage());
+      return false;
+    }
+    admit();
+    return true;
+  }
+
+  private void admit() {
     Optional<PeerCertificates> used = queue.peerCertificates();
     if (used.isEmpty()) {
       return;
@@ -170,7 +197,7 @@ public final class NodeJoins {
             used.filter(PeerCertificates::issued).map(_ -> authority),
             secretsKey,
             queue::formatLevel,
-            onJoin,
+            (address, node) -> onJoin.accept(address, node),
             queue.clusterClock()));
   }
 }

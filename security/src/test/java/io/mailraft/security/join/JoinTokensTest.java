@@ -301,7 +301,7 @@ class JoinTokensTest {
             () -> now);
     try (PeriodicTasks tasks =
         new PeriodicTasks((_, cause) -> fatal.complete(cause), PeriodicTasks.Observer.NONE)) {
-      renewal.start(tasks);
+      renewal.start(tasks, () -> true);
       assertThat(fatal.get(60, TimeUnit.SECONDS)).isSameAs(error);
     }
   }
@@ -350,7 +350,8 @@ class JoinTokensTest {
         };
     try (PeriodicTasks tasks = new PeriodicTasks()) {
       HostPort same = new HostPort("127.0.0.1", 7100);
-      new CertificateRenewal("n1", files, authority, key, same, () -> same, corrected).start(tasks);
+      new CertificateRenewal("n1", files, authority, key, same, () -> same, corrected)
+          .start(tasks, () -> true);
       assertThat(firstRun.await(60, TimeUnit.SECONDS)).isTrue();
       now = before.plus(Duration.ofDays(31));
       Await.until(

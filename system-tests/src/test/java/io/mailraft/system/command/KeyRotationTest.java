@@ -69,8 +69,6 @@ class KeyRotationTest {
     n1 = cluster.node("n1");
     restartWithoutOwnCertificate();
     command(n1, 0, "node", "token", "--address", "127.0.0.1:" + n1.raft().getPort());
-    assertThat(command(n1, 1, "node", "rotate-keys")).contains("restart it first");
-    restartWithoutOwnCertificate();
     join(cluster.node("n2"), token());
     join(cluster.node("n3"), token());
     command(n1, 0, "dkim", "generate", "example.com", "--selector", "s1");

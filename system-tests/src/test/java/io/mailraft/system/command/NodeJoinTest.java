@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -166,8 +168,16 @@ class NodeJoinTest {
     StringWriter notes = new StringWriter();
     assertThat(command("n1", notes, "node", "token")).isEmpty();
     assertThat(notes.toString()).contains("other machines cannot reach n1 at 127.0.0.1:");
-    String token = command("n1", notes, "node", "token", "--address", "127.0.0.1:" + ports.get(7));
-    assertThat(notes.toString()).contains("First restart n1");
+    String address = "127.0.0.1:" + ports.get(7);
+    try (var _ = new ServerSocket(ports.get(7), 1, InetAddress.getLoopbackAddress())) {
+      assertThat(command("n1", notes, "node", "token", "--address", address)).isNotEmpty();
+      assertThat(notes.toString()).contains("First restart n1");
+    }
+    assertThat(command("n1", notes, "node", "rotate-keys")).isEmpty();
+    assertThat(notes.toString()).contains("restart it first");
+    StringWriter later = new StringWriter();
+    String token = command("n1", later, "node", "token", "--address", address);
+    assertThat(later.toString()).contains("node join").doesNotContain("restart");
 
     settings("n2", 3, "");
     first.destroy();
@@ -227,9 +237,6 @@ class NodeJoinTest {
     String token =
         command(
             "n1", new StringWriter(), "node", "token", "--address", "127.0.0.1:" + ports.get(7));
-    first.destroy();
-    assertThat(first.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-    first = startNode("n1");
     var _ = join(token, 0);
     for (Process node : List.of(startNode("n2"), first)) {
       assertThat(node.destroyForcibly().waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();

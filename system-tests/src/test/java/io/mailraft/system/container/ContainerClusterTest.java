@@ -97,8 +97,6 @@ class ContainerClusterTest {
       throws Exception {
     n1.start();
     String token = n1.output("node", "token", "--address", n1.raftAddress());
-    // The node uses its new address after a restart.
-    n1.restart();
     n2.join(token);
     n3.join(n1.output("node", "token"));
     Await.until(

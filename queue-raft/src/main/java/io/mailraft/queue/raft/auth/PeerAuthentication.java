@@ -2,7 +2,6 @@ package io.mailraft.queue.raft.auth;
 
 import io.mailraft.api.link.CallFrame;
 import io.mailraft.api.member.RegistrationRequest;
-import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.member.CurrentMembers;
 import io.mailraft.queue.raft.member.Member;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLSession;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -56,6 +56,7 @@ public final class PeerAuthentication implements ServerInterceptor {
   private final String self;
   private final CurrentMembers members;
   private final RaftHostSettings settings;
+  private final Supplier<Optional<PeerCertificates>> tls;
 
   /** Secret of a cluster of several nodes without TLS; empty until it is needed. */
   private volatile Optional<ClusterSecret> secret = Optional.empty();
@@ -69,6 +70,7 @@ public final class PeerAuthentication implements ServerInterceptor {
 
   private PeerAuthentication(
       RaftHostSettings settings,
+      Supplier<Optional<PeerCertificates>> tls,
       CurrentMembers members,
       RaftPortConnections connections,
       JoinService joins) {
@@ -76,6 +78,7 @@ public final class PeerAuthentication implements ServerInterceptor {
     this.joins = joins;
     this.self = settings.node();
     this.settings = settings;
+    this.tls = tls;
     this.members = members;
   }
 
@@ -87,12 +90,13 @@ public final class PeerAuthentication implements ServerInterceptor {
    */
   public static PeerAuthentication of(
       RaftHostSettings settings,
+      Supplier<Optional<PeerCertificates>> tls,
       CurrentMembers members,
       RaftPortConnections connections,
       JoinService joins)
       throws IOException {
     PeerAuthentication authentication =
-        new PeerAuthentication(settings, members, connections, joins);
+        new PeerAuthentication(settings, tls, members, connections, joins);
     authentication.useSecret(members.list());
     members.onChange(authentication::follow);
     return authentication;
@@ -117,7 +121,7 @@ public final class PeerAuthentication implements ServerInterceptor {
   /** Adds proofs to the calls to these members, if the cluster needs them. */
   private synchronized void useSecret(MemberList list) throws IOException {
     // A single node gets no calls and needs no secret.
-    if (settings.tls().isEmpty() && list.all().size() > 1) {
+    if (tls.get().isEmpty() && list.all().size() > 1) {
       ClusterSecret opened =
           secret.isPresent() ? secret.get() : ClusterSecret.open(settings.secretFile());
       SecretCredentials.use(opened, list.addresses());
@@ -155,9 +159,8 @@ public final class PeerAuthentication implements ServerInterceptor {
     SocketAddress caller = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     Optional<String> key =
-        settings
-            .tls()
-            .filter(PeerCertificateFiles::issued)
+        tls.get()
+            .filter(PeerCertificates::issued)
             .flatMap(_ -> SubjectAltNames.certificate(session))
             .map(certificate -> PeerCertificates.fingerprint(certificate.getPublicKey()));
     if (caller != null && key.isPresent()) {
@@ -176,7 +179,7 @@ public final class PeerAuthentication implements ServerInterceptor {
     Optional<ClusterSecret> shared = secret;
     if (known.size() == 1) {
       reason = "node " + self + " is the only node of its cluster";
-    } else if (settings.tls().isEmpty()) {
+    } else if (tls.get().isEmpty()) {
       String proof = headers.get(SecretCredentials.PROOF);
       if (proof != null && shared.isPresent() && shared.get().isProof(proof, self, since)) {
         callers.addAll(known.keySet());

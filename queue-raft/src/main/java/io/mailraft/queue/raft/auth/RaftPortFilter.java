@@ -2,6 +2,7 @@ package io.mailraft.queue.raft.auth;
 
 import io.mailraft.queue.raft.ratis.CheckedCall;
 import io.mailraft.queue.raft.ratis.LogAppenders;
+import io.mailraft.queue.raft.ratis.RaftPort;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
 import io.mailraft.queue.store.StoreException;
 import java.util.Locale;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.conf.Parameters;
@@ -45,6 +47,7 @@ public final class RaftPortFilter {
   /**
    * Returns the parameters of Ratis' server.
    *
+   * @param tls returns the certificates, each time that the port is opened
    * @param authentication checks every call first
    * @param backlogs returns the backlog of the group with an id; empty if this node has no such
    *     group
@@ -53,7 +56,8 @@ public final class RaftPortFilter {
    * @param abstains whether this node must neither vote nor become a candidate
    */
   public static Parameters parameters(
-      Optional<PeerCertificates> tls,
+      RaftPort port,
+      Supplier<Optional<PeerCertificates>> tls,
       UnaryOperator<NettyServerBuilder> services,
       PeerAuthentication authentication,
       Function<ByteString, Optional<UnappliedBacklog>> backlogs,
@@ -61,17 +65,19 @@ public final class RaftPortFilter {
       Predicate<AppendEntriesRequestProto> isAcceptable,
       BooleanSupplier abstains) {
     Parameters parameters = new Parameters();
+    parameters.put(RaftPort.PARAMETER, port, RaftPort.class);
     parameters.put(LogAppenders.PARAMETER, appenders, LogAppenders.class);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, _) ->
             services
                 .apply(
-                    forNewNodes(builder, tls, authentication)
+                    forNewNodes(builder, tls.get(), authentication)
                         .intercept(new RequestFilter(backlogs, isAcceptable, abstains)))
                 // gRPC calls the last interceptor first.
                 .intercept(authentication));
-    tls.ifPresent(certificates -> GrpcConfigKeys.TLS.setConf(parameters, config(certificates)));
+    tls.get()
+        .ifPresent(certificates -> GrpcConfigKeys.TLS.setConf(parameters, config(certificates)));
     return parameters;
   }
 

@@ -8,6 +8,7 @@ import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.member.RegistrationResponse;
 import io.mailraft.api.member.Storage;
+import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.queue.raft.FailedRecordException;
 import io.mailraft.queue.raft.GroupMetrics;
@@ -37,6 +38,7 @@ import io.mailraft.queue.raft.member.StorageRegistry;
 import io.mailraft.queue.raft.ratis.IncomingSnapshots;
 import io.mailraft.queue.raft.ratis.LogAppenders;
 import io.mailraft.queue.raft.ratis.PeerConnections;
+import io.mailraft.queue.raft.ratis.RaftPort;
 import io.mailraft.queue.raft.ratis.RaftPortConnections;
 import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.raft.ratis.UnappliedBacklog;
@@ -122,7 +124,7 @@ public final class RaftHost implements AutoCloseable {
   private final CurrentMembers members;
   private final boolean catchingUp;
   private final RocksMemory memory;
-  private final Optional<PeerCertificates> certificates;
+  private final RaftPort port = new RaftPort();
   private final JoinService joins = new JoinService();
   private final LogAppenders appenders = new LogAppenders();
   private final RaftProperties properties;
@@ -151,6 +153,12 @@ public final class RaftHost implements AutoCloseable {
 
   /** Groups by name, in the order in which they were added. Replaced when a group is added. */
   private volatile Map<String, GroupReplica> replicas = Map.of();
+
+  private volatile Optional<PeerCertificates> certificates;
+  private volatile HostPort address;
+
+  /** Whether the port is closed, because {@link #listenAt} has failed. */
+  private boolean isUnbound;
 
   private Runnable beforeOpen = () -> {};
   private ObjLongConsumer<String> commitObserver = (group, nanos) -> {};
@@ -216,6 +224,7 @@ public final class RaftHost implements AutoCloseable {
     this.members = members;
     this.catchingUp = catchingUp;
     this.services = services;
+    this.address = settings.address();
     this.certificates = settings.tls().map(PeerCertificates::open);
     certificates.filter(PeerCertificates::issued).ifPresent(issued -> issued.restrictTo(members));
     // A node that catches up gets the number of groups from the other nodes.
@@ -482,7 +491,7 @@ public final class RaftHost implements AutoCloseable {
       }
     }
     PeerAuthentication authentication =
-        PeerAuthentication.of(settings, members, connections, joins);
+        PeerAuthentication.of(settings, this::certificates, members, connections, joins);
     RaftServer builtServer = build(membership, authentication);
     server = builtServer;
     builtServer.start();
@@ -631,20 +640,19 @@ public final class RaftHost implements AutoCloseable {
    */
   private void registerStorage(StorageMembership membership, boolean openGroups) {
     try {
-      StorageRegistration registration = registration(membership);
       if (openGroups && membership.state() == StorageMembership.State.NEW) {
-        saveStorages(registration.introduce(false, false), membership);
+        saveStorages(registration(membership).introduce(false, false), membership);
         membership.setState(StorageMembership.State.MEMBER);
         open(membership);
       }
       members.onChange(changed -> memberChanges.release());
       while (true) {
-        registration.introduce(false, true);
+        registration(membership).introduce(false, true);
         memberChanges.drainPermits();
         while (!memberChanges.tryAcquire(MEMBERSHIP_CHECK.toSeconds(), TimeUnit.SECONDS)) {
           if (opened().stream().anyMatch(replica -> replica.leader().isEmpty())) {
             // This node may have been removed from the cluster while it was unreachable.
-            registration.announce();
+            registration(membership).announce();
           }
         }
       }
@@ -767,11 +775,12 @@ public final class RaftHost implements AutoCloseable {
         .setProperties(properties)
         .setParameters(
             RaftPortFilter.parameters(
-                certificates,
-                port ->
+                port,
+                this::certificates,
+                builder ->
                     services.apply(
                         connections
-                            .configure(port)
+                            .configure(builder)
                             .addService(joins.definition())
                             .addService(
                                 new StorageRegistry(
@@ -1023,7 +1032,39 @@ public final class RaftHost implements AutoCloseable {
 
   /** Returns the address at which the other nodes reach this host. */
   public HostPort address() {
-    return settings.address();
+    return address;
+  }
+
+  /**
+   * Opens the port on another address, and with TLS, while the groups continue. Only for the single
+   * node of a cluster, because connections to other nodes would keep their settings.
+   *
+   * @param listen address of the port, if it differs from that for the other nodes
+   * @param issued certificate from the cluster, for a host that has none yet
+   * @throws IOException if the address cannot be bound; the port stays closed then
+   */
+  public synchronized void listenAt(
+      HostPort next, Optional<HostPort> listen, PeerCertificateFiles issued) throws IOException {
+    Optional<PeerCertificates> former = certificates;
+    if (closed || (former.isPresent() && next.equals(address) && !isUnbound)) {
+      return;
+    }
+    PeerCertificates used = former.orElseGet(() -> PeerCertificates.open(issued));
+    if (used.issued()) {
+      used.restrictTo(members);
+    }
+    connections.unbind();
+    isUnbound = true;
+    certificates = Optional.of(used);
+    try {
+      port.move(listen.orElse(next), clientTls().orElseThrow());
+    } catch (IOException e) {
+      certificates = former;
+      throw e;
+    }
+    isUnbound = false;
+    address = next;
+    LOG.info("listening for other nodes address={}", next);
   }
 
   /** See {@link PeerConnections#usesAddress}. */
@@ -1169,6 +1210,11 @@ public final class RaftHost implements AutoCloseable {
       } catch (IOException e) {
         LOG.warn("Raft server shutdown failed", e);
       }
+    }
+    try {
+      port.close();
+    } catch (IOException e) {
+      LOG.warn("cannot close the Raft port", e);
     }
     connections.close();
     saveCommittedIndexes();

@@ -342,6 +342,14 @@ public final class RaftPortConnections implements AutoCloseable {
     });
   }
 
+  /** Like {@link #disconnect}, but returns when the address is free. */
+  public void unbind() {
+    disconnect();
+    listener.ifPresent(port -> {
+      var _ = port.closeFuture().awaitUninterruptibly();
+    });
+  }
+
   /** Stops the event loops. The gRPC server needs them to terminate, so shut it down first. */
   @Override
   public void close() {

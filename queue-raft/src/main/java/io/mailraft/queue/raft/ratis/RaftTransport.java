@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
@@ -37,7 +38,13 @@ public final class RaftTransport implements RpcType {
   @Override
   public RpcFactory newFactory(Parameters parameters) {
     LogAppenders appenders = parameters.get(LogAppenders.PARAMETER, LogAppenders.class);
+    RaftPort port = parameters.get(RaftPort.PARAMETER, RaftPort.class);
     return new GrpcFactory(parameters) {
+      @Override
+      public GrpcServices newRaftServerRpc(RaftServer server) {
+        return port.services(server, parameters);
+      }
+
       @Override
       public LogAppender newLogAppender(
           RaftServer.Division server, LeaderState state, FollowerInfo follower) {
