@@ -134,4 +134,5 @@ export function signInWithPassword(name, password) {
 export const get = (path) => send("GET", path);
 export const post = (path, body = {}) => send("POST", path, body);
 export const put = (path, body) => send("PUT", path, body);
+export const patch = (path, body) => send("PATCH", path, body);
 export const remove = (path) => send("DELETE", path);

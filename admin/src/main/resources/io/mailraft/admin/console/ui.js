@@ -338,7 +338,7 @@ export function useAction() {
       return undefined;
     }
   };
-  return { ...state, run };
+  return { ...state, run, reset: () => setState({ running: false }) };
 }
 
 /** Modal dialog with a form. The browser keeps the focus in it and returns the focus at the end. */
@@ -382,9 +382,14 @@ export const DialogButtons = ({ submit, disabled, destructive, onClose, children
  * @param submit text of the button that runs the action
  * @param destructive whether the action cannot be undone
  */
-export function DialogButton({ text, label, title = text, submit = text, tone, destructive, action, onDone, children }) {
+export function DialogButton({ text, label, title = text, submit = text, tone, destructive, action, onOpen, onDone, children }) {
   const [open, setOpen] = useState(false);
-  const { running, error, run } = useAction();
+  const { running, error, run, reset } = useAction();
+  const show = () => {
+    reset();
+    onOpen?.();
+    setOpen(true);
+  };
   const close = () => setOpen(false);
   const act = async () => {
     const result = await run(action);
@@ -394,7 +399,7 @@ export function DialogButton({ text, label, title = text, submit = text, tone, d
     }
   };
   return html`
-    <button type="button" class=${tone} aria-label=${label} aria-haspopup="dialog" onClick=${() => setOpen(true)}>${text}</button>
+    <button type="button" class=${tone} aria-label=${label} aria-haspopup="dialog" onClick=${show}>${text}</button>
     ${open &&
     html`
       <${Dialog} title=${title} onClose=${close} onSubmit=${act}>

@@ -3,7 +3,6 @@ package io.mailraft.node.access;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -349,7 +348,7 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
   }
 
   @Test
-  void a_new_account_cannot_get_a_suspended_name() throws Exception {
+  void the_suspension_of_an_account_ends_with_it() throws Exception {
     node.setAccount(account("banned"));
     var _ =
         node.admin()
@@ -364,7 +363,8 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
     node.setAccount(account("banned").setWeight(2));
     node.removeAccount("banned");
 
-    assertThatThrownBy(() -> node.setAccount(account("banned")))
-        .hasMessageContaining("the name banned is suspended");
+    assertThat(node.problems()).noneMatch(problem -> problem.contains("banned"));
+    node.setAccount(account("banned"));
+    assertThat(customers.send("banned", "ada@example.net", "")).isNotEmpty();
   }
 }

@@ -181,7 +181,9 @@ class LeastPrivilegeTest {
     String wanted = id(send(owner, "leaky.example", LATER));
 
     assertThat(owner.get("/v1/keys").body()).contains(added, "domain spam.example");
-    assertThat(json(owner.delete("/v1/keys/" + leaked.getKey().getId())).get("alsoRemoved"))
+    assertThat(
+            json(owner.delete("/v1/keys/" + leaked.getKey().getId() + "?removeDomains=true"))
+                .get("alsoRemoved"))
         .hasSize(4);
 
     assertThat(thief.get("/v1/account").statusCode()).isEqualTo(401);

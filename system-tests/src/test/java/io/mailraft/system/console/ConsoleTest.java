@@ -626,6 +626,38 @@ class ConsoleTest {
   }
 
   @Test
+  void the_forms_of_an_account_undo_no_change_of_a_colleague() {
+    CommandResult.expect(0, node, "account", "add", "--generate", "--role", "admin,send", "stale");
+    console.show("accounts/stale");
+    console.button("Edit account").click();
+    page.getByLabel("Any domain").check();
+    console.button("Back").click();
+    console.button("Change quota").click();
+    CommandResult.expect(0, node, "account", "set", "stale", "--role", "send");
+    field("Recipients").fill("70/hour");
+    console.button("Save").click();
+    assertThat(page.locator("[aria-labelledby=quota]")).containsText("recipients=70/hour");
+
+    console.button("Edit account").click();
+    CommandResult.expect(0, node, "account", "set", "stale", "--network", "192.0.2.0/24");
+    field("Weight").fill("4");
+    console.button("Save").click();
+    assertThat(page.locator("dialog")).hasCount(0);
+
+    console.button("Edit account").click();
+    CommandResult.expect(0, node, "account", "set", "stale", "--role", "manage");
+    page.getByLabel("Read:").check();
+    console.button("Save").click();
+    assertThat(page.locator("dialog")).containsText("has got another value of roles");
+    console.button("Back").click();
+
+    assertThat(CommandResult.expect(0, node, "account", "show", "stale"))
+        .containsPattern("roles +manage\n")
+        .containsPattern("weight +4\n")
+        .contains("recipients=70/hour", "192.0.2.0/24", "all without an owner");
+  }
+
+  @Test
   void a_new_ses_key_is_shown_with_its_access_key_id() {
     console.show("accounts");
     console.button("New account").click();

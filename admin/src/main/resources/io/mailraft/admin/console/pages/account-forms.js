@@ -1,6 +1,6 @@
 // Forms for an account, its quota and its API keys.
 import { useState } from "preact/hooks";
-import { paths, post, put, remove } from "../api.js";
+import { patch, paths, post, put, remove } from "../api.js";
 import { useCall } from "../live.js";
 import { ActionsHeader, Check, Choice, DialogButton, Empty, Field, SecretDialog, Table, Text, Time, html, list } from "../ui.js";
 
@@ -20,38 +20,59 @@ const endOf = (date) => (date ? Date.parse(date) + DAY_MILLIS : 0);
 
 export const roleNames = (roles) => roles.map((role) => role.toLowerCase()).join(", ");
 
-/** Returns the content of a form, and the properties of its fields. Fields that the user has not changed follow `initial`. */
-function useForm(initial, onDone) {
-  const [typed, setTyped] = useState({});
+const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
+
+/**
+ * Returns the content of a form, the properties of its fields, and the names of those that the user has changed.
+ * `start` begins with the account as it is now, which is `seen` from then on.
+ */
+function useForm(initialOf, account) {
+  const [{ seen, typed }, setState] = useState({ seen: account, typed: {} });
+  const initial = initialOf(seen);
   const form = { ...initial, ...typed };
-  const field = (name) => ({ value: form[name], onInput: (value) => setTyped((last) => ({ ...last, [name]: value })) });
-  const done = (result) => {
-    setTyped({});
-    onDone(result);
-  };
-  return { form, field, done };
+  const field = (name) => ({ value: form[name], onInput: (value) => setState((last) => ({ ...last, typed: { ...last.typed, [name]: value } })) });
+  const edited = Object.keys(typed).filter((name) => !isSame(typed[name], initial[name]));
+  return { form, field, edited, seen, start: () => setState({ seen: account, typed: {} }) };
 }
 
-/** Changes some settings of an account. The call replaces all of them, except its domains and keys. */
-const change = (account, settings, password = "") => put(paths.account(account.name), { account: { ...account, keys: [], notices: [], ...settings, domains: [] }, password });
+/** Changes only these settings of an account, and only if they are still as the user has seen them. */
+async function change(seen, settings, password, onConflict) {
+  const fields = Object.keys(settings);
+  if (fields.length === 0 && !password) {
+    return {};
+  }
+  const expected = Object.fromEntries(fields.map((name) => [name, seen[name]]));
+  try {
+    return await patch(paths.account(seen.name), { account: { ...settings, id: seen.id }, fields, expected, password });
+  } catch (error) {
+    if (error.status === 409) {
+      onConflict();
+    }
+    throw error;
+  }
+}
 
-export const RemoveAccountButton = ({ name, onDone }) => html`
-  <${DialogButton} text="Remove account" destructive action=${() => remove(paths.account(name))} onDone=${onDone}>
-    <p>The account <${Text} value=${name} /> and its API keys stop working at once. Its domains are closed, and its open mail is held.</p>
+export const RemoveAccountButton = ({ account, onDone }) => html`
+  <${DialogButton} text="Remove account" destructive action=${() => remove(paths.account(account.name, { id: account.id }))} onDone=${onDone}>
+    <p>The account <${Text} value=${account.name} /> and its API keys stop working at once. Its domains are closed, and its open mail is held. Its webhooks and suppression entries are deleted.</p>
   <//>
 `;
 
 /** Units of a quota, with their labels and examples. */
 const UNITS = { recipients: ["Recipients", "1000/hour, 10000/day"], messages: ["Messages", "500/hour"], bytes: ["Size", "2GiB/day"] };
 
+function quotaForm({ quota }) {
+  const limits = (unit) => quota.filter((item) => item.startsWith(unit + "=")).map((item) => item.slice(unit.length + 1));
+  return { unlimited: quota.includes("unlimited"), ...Object.fromEntries(Object.keys(UNITS).map((unit) => [unit, limits(unit).join(", ")])) };
+}
+
 export function QuotaButton({ account, onDone }) {
-  const limits = (unit) => account.quota.filter((item) => item.startsWith(unit + "=")).map((item) => item.slice(unit.length + 1));
-  const initial = { unlimited: account.quota.includes("unlimited"), ...Object.fromEntries(Object.keys(UNITS).map((unit) => [unit, limits(unit).join(", ")])) };
-  const { form, field, done } = useForm(initial, onDone);
-  const others = account.quota.filter((item) => item !== "unlimited" && !(item.split("=")[0] in UNITS));
+  const { form, field, edited, seen, start } = useForm(quotaForm, account);
+  const others = seen.quota.filter((item) => item !== "unlimited" && !(item.split("=")[0] in UNITS));
   const quota = form.unlimited ? ["unlimited"] : Object.keys(UNITS).flatMap((unit) => list(form[unit]).map((limit) => `${unit}=${limit}`));
+  const save = () => change(seen, edited.length > 0 ? { quota: [...quota, ...others] } : {}, "", onDone);
   return html`
-    <${DialogButton} text="Change quota" submit="Save" tone="small" action=${() => change(account, { quota: [...quota, ...others] })} onDone=${done}>
+    <${DialogButton} text="Change quota" submit="Save" tone="small" action=${save} onOpen=${start} onDone=${onDone}>
       <p>Above a limit, new mail is refused for now. An empty field has the limit of the cluster document.</p>
       ${Object.entries(UNITS).map(([unit, [label, example]]) => html`<${Field} label=${label} hint=${"Like " + example} disabled=${form.unlimited} ...${field(unit)} />`)}
       <${Check} label="Unlimited, whatever the cluster document says" ...${field("unlimited")} />
@@ -60,36 +81,45 @@ export function QuotaButton({ account, onDone }) {
 }
 
 function RemoveKeyButton({ account, id, onDone }) {
-  const [keep, setKeep] = useState(false);
-  const action = () => remove(paths.accountKey(account, id, keep ? { keepCreated: true } : {}));
+  const { form, field, start } = useForm(() => ({ keep: false, domains: false }));
+  const options = form.keep ? { keepCreated: true } : form.domains ? { removeDomains: true } : {};
   return html`
-    <${DialogButton} text="Remove" label=${`Remove API key ${id}`} title="Remove API key" submit="Remove key" tone="small" action=${action} onDone=${onDone}>
+    <${DialogButton} text="Remove" label=${`Remove API key ${id}`} title="Remove API key" submit="Remove key" tone="small" action=${() => remove(paths.accountKey(account, id, options))} onOpen=${start} onDone=${onDone}>
       <p>Applications with the key <code>${id}</code> cannot log in any more.</p>
-      <${Creations} account=${account} id=${id} keep=${keep} onKeep=${setKeep} />
+      <${Creations} account=${account} id=${id} keep=${field("keep")} removeDomains=${field("domains")} />
     <//>
   `;
 }
 
-function Creations({ account, id, keep, onKeep }) {
+function Creations({ account, id, keep, removeDomains }) {
   const created = useCall(paths.account(account)).data?.keys.find((key) => key.id === id)?.hasCreated ?? [];
-  return (
-    created.length > 0 &&
+  const domains = created.filter((item) => item.startsWith("domain "));
+  const others = created.filter((item) => !domains.includes(item));
+  return html`
+    ${others.length > 0 &&
     html`
-      <p>What the key has created is removed, too: <${Text} value=${created.join(", ")} /></p>
-      <${Check} label="Keep it, because the key has not leaked" value=${keep} onInput=${onKeep} />
-    `
-  );
+      <p>The keys and webhooks that it has created are removed, too: <${Text} value=${others.join(", ")} /></p>
+      <${Check} label="Keep them, because the key has not leaked" ...${keep} />
+    `}
+    ${domains.length > 0 &&
+    html`
+      <p>The domains that it has added stay: <${Text} value=${domains.map((item) => item.slice("domain ".length)).join(", ")} /></p>
+      ${!keep.value && html`<${Check} label="Remove them with their DKIM keys, which stops their mail" ...${removeDomains} />`}
+    `}
+  `;
 }
 
 function NewKeyButton({ account, onDone }) {
   const [created, setCreated] = useState();
-  const { form, field, done } = useForm({ name: "", role: "SEND", domains: "", networks: "", date: "", ses: false }, (response) => {
+  const { form, field, start } = useForm(() => ({ name: "", role: "SEND", domains: "", networks: "", date: "", ses: false }));
+  const done = (response) => {
     setCreated(response);
     onDone();
-  });
-  const add = () => post(paths.accountKeys(account), { name: form.name, roles: [form.role], domains: list(form.domains), networks: list(form.networks), untilMillis: endOf(form.date), ...(form.ses && { ses: true }) });
+  };
+  const add = () =>
+    post(paths.accountKeys(account.name), { accountId: account.id, name: form.name, roles: [form.role], domains: list(form.domains), networks: list(form.networks), untilMillis: endOf(form.date), ...(form.ses && { ses: true }) });
   return html`
-    <${DialogButton} text="New key" title="New API key" submit="Create key" tone="small" action=${add} onDone=${done}>
+    <${DialogButton} text="New key" title="New API key" submit="Create key" tone="small" action=${add} onOpen=${start} onDone=${done}>
       <${Field} label="Purpose" ...${field("name")} maxlength="100" required autofocus />
       <${Choice} label="Role" options=${Object.entries(ROLES)} ...${field("role")} />
       <${Field} label="Only these domains" hint="Empty: those of the account" ...${field("domains")} />
@@ -108,7 +138,7 @@ function NewKeyButton({ account, onDone }) {
 
 export const Keys = ({ account, onChange }) => html`
   <section aria-labelledby="keys">
-    <header class="actions"><h2 id="keys">API keys</h2><${NewKeyButton} account=${account.name} onDone=${onChange} /></header>
+    <header class="actions"><h2 id="keys">API keys</h2><${NewKeyButton} account=${account} onDone=${onChange} /></header>
     ${account.keys.length === 0
       ? html`<${Empty}>${account.password ? "It logs in with its password only." : "It cannot log in without a key or a password."}<//>`
       : html`
@@ -133,44 +163,47 @@ export const Keys = ({ account, onChange }) => html`
   </section>
 `;
 
+const accountForm = (account) => ({
+  name: account?.name ?? "",
+  password: "",
+  roles: account?.roles ?? ["MANAGE"],
+  domains: "",
+  share: false,
+  zones: (account?.zones ?? []).join(", "),
+  networks: (account?.networks ?? []).join(", "),
+  untilMillis: lastDay(account?.untilMillis),
+  trustRouting: account?.trustRouting ?? false,
+  anyDomain: account?.anyDomain ?? false,
+  ownZone: account?.ownZone ?? "",
+  foreignFrom: account?.foreignFrom ?? false,
+  weight: String(account?.weight || 1),
+  priority: account?.priority || "normal",
+  keepComplaints: account?.keepComplaints ?? false,
+});
+
 /** Changes an account, or adds one if none is given. */
 export function AccountButton({ text, account, onDone }) {
-  const initial = {
-    name: account?.name ?? "",
-    password: "",
-    roles: account?.roles ?? ["MANAGE"],
-    domains: "",
-    zones: (account?.zones ?? []).join(", "),
-    networks: (account?.networks ?? []).join(", "),
-    date: lastDay(account?.untilMillis),
-    trustRouting: account?.trustRouting ?? false,
-    anyDomain: account?.anyDomain ?? false,
-    ownZone: account?.ownZone ?? "",
-    foreignFrom: account?.foreignFrom ?? false,
-    weight: account?.weight || 1,
-    priority: account?.priority || "normal",
-    keepComplaints: account?.keepComplaints ?? false,
-  };
-  const { form, field, done } = useForm(initial, onDone);
+  const { form, field, edited, seen, start } = useForm(accountForm, account);
   const save = () => {
-    const { password, date, ...fields } = form;
+    const { name, password, domains, share, ...fields } = form;
     const settings = {
       ...fields,
-      domains: list(form.domains),
       zones: list(form.zones),
       networks: list(form.networks),
-      // The account can expire during its last day.
-      untilMillis: date === initial.date ? (account?.untilMillis ?? 0) : endOf(date),
+      untilMillis: endOf(form.untilMillis),
       ownZone: form.ownZone.trim(),
       weight: Number(form.weight),
     };
-    return account ? change(account, settings, password) : put(paths.account(form.name), { account: settings, password, create: true });
+    return seen
+      ? change(seen, Object.fromEntries(Object.entries(settings).filter(([key]) => edited.includes(key))), password, onDone)
+      : put(paths.account(name), { account: { ...settings, domains: list(domains) }, password, share, create: true });
   };
   const toggle = (role) => (checked) => field("roles").onInput(checked ? [...form.roles, role] : form.roles.filter((item) => item !== role));
   return html`
-    <${DialogButton} text=${text} submit="Save" tone=${account ? undefined : "primary"} action=${save} onDone=${done}>
+    <${DialogButton} text=${text} submit="Save" tone=${account ? undefined : "primary"} action=${save} onOpen=${start} onDone=${onDone}>
       <${Field} label="Name" ...${field("name")} required disabled=${Boolean(account)} autofocus />
       ${!account && html`<${Field} label="Sender domains" hint="Domains that it owns; its page adds more" ...${field("domains")} />`}
+      ${form.domains && html`<${Check} label="Share these domains with the accounts that own them" ...${field("share")} />`}
       <${Field} label="Password" type="password" autocomplete="new-password" hint=${account ? "Empty: unchanged" : "Empty: only API keys can log in"} ...${field("password")} />
       <fieldset>
         <legend>Roles</legend>
@@ -184,7 +217,7 @@ export function AccountButton({ text, account, onDone }) {
           <${Field} label="Weight" type="number" min="1" max="1000" hint="Its part of the sends if accounts compete" ...${field("weight")} />
           <${Choice} label="Default priority" options=${["high", "normal", "low"]} ...${field("priority")} />
           <${Field} label="Client networks" hint="Like 192.0.2.0/24; empty: all" ...${field("networks")} />
-          <${Field} label="Last day" type="date" hint="Empty: the account does not expire" ...${field("date")} />
+          <${Field} label="Last day" type="date" hint="Empty: the account does not expire" ...${field("untilMillis")} />
           <${Check} label="Mailing list: any From address, with an envelope sender of its own domain" ...${field("foreignFrom")} />
           <${Check} label="Any domain, also those of other accounts" ...${field("anyDomain")} />
           <${Check} label="It cannot delete suppressions for complaints and unsubscriptions" ...${field("keepComplaints")} />

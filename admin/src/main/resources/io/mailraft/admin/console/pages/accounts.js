@@ -135,7 +135,7 @@ export function Account({ route, name }) {
   return html`
     <${ObjectHeader} ...${header} state=${stateOf(cluster, name, settings)}>
       <${SuspensionButton} kind="account" name=${name} suspended=${cluster.suspensions.some(isSuspensionOf(name))} onDone=${cluster.reload} />
-      ${settings && html`<${AccountButton} text="Edit account" account=${settings} onDone=${onChange} /><${RemoveAccountButton} name=${name} onDone=${onRemoved} />`}
+      ${settings && html`<${AccountButton} text="Edit account" account=${settings} onDone=${onChange} /><${RemoveAccountButton} account=${settings} onDone=${onRemoved} />`}
       <${WaitingLink} filter="account" field="accounts" value=${name} />
     <//>
     <${Notices} items=${notices} />
