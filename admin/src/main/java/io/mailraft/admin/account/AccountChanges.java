@@ -4,6 +4,7 @@ import io.mailraft.admin.call.Caller;
 import io.mailraft.admin.domain.DomainViews;
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.CreateOperationRequest;
+import io.mailraft.api.admin.RemoveAccountRequest;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.UpdateAccountRequest;
 import io.mailraft.config.document.ClusterDocumentSettings;
@@ -18,9 +19,9 @@ import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountException.Reason;
 import io.mailraft.security.account.AccountStore;
 import io.mailraft.security.account.Reservations;
+import io.mailraft.security.domain.DkimKey;
 import io.mailraft.security.domain.Domain;
 import io.mailraft.security.domain.Domains;
-import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -51,8 +52,7 @@ public final class AccountChanges {
   }
 
   /** Creates an account, or replaces its settings. */
-  public AccountInfo set(SetAccountRequest request)
-      throws AccountException, QueueException, SecretsUnavailableException {
+  public AccountInfo set(SetAccountRequest request) throws AccountException, QueueException {
     String name = request.getAccount().getName();
     if (request.getAccount().getDomainsCount() > DOMAINS_MAX) {
       throw new IllegalArgumentException("a new account has at most " + DOMAINS_MAX + " domains");
@@ -71,13 +71,18 @@ public final class AccountChanges {
               checkZones(before, after);
               if (before.isEmpty()) {
                 checkNotSuspended(name);
+                for (String domain : named) {
+                  domains.checkNewOwner(domain, request.getShare());
+                }
               } else if (!named.isEmpty()
                   && !named.equals(withDomains(before.get()).getDomainsList())) {
                 throw new IllegalArgumentException(
                     "the domains of an existing account are changed with the domain; see \"mailraft domain set --help\"");
               }
             });
-    return written.before().isPresent() ? changed(written) : created(written.after(), named);
+    return written.before().isPresent()
+        ? changed(written)
+        : created(written.after(), named, request.getShare());
   }
 
   /** Changes the named settings of an account. */
@@ -85,12 +90,12 @@ public final class AccountChanges {
     return changed(accounts.update(request, this::checkZones));
   }
 
-  private AccountInfo created(AccountInfo account, List<String> named)
-      throws AccountException, QueueException, SecretsUnavailableException {
+  private AccountInfo created(AccountInfo account, List<String> named, boolean share)
+      throws AccountException, QueueException {
     List<String> notices = new ArrayList<>();
     for (String each : named) {
       Set<String> before = views.senders(each);
-      Domain domain = domains.addOwner(each, account.getId(), true);
+      Domain domain = addDomain(account, each, share);
       notices.addAll(views.lostAccess(each, before));
       if (domain.owners().size() > 1) {
         notices.add(
@@ -101,11 +106,10 @@ public final class AccountChanges {
                         .map(AccountIds::name)
                         .collect(Collectors.joining(", "))));
       }
-      if (domain.keys().isEmpty()) {
+      if (domain.keys().stream().noneMatch(DkimKey::signs)) {
         notices.add(
-            each
-                + " has no DKIM key yet. To get one, and all DNS records: "
-                + ShellCommand.of("mailraft domain add %s", each));
+            "Mail of %s is signed after you have published its DNS records. To see them: %s"
+                .formatted(each, ShellCommand.of("mailraft domain show %s", each)));
       }
     }
     List<String> keys = DocumentReferences.to(account.getName(), settings());
@@ -115,6 +119,29 @@ public final class AccountChanges {
               + String.join(", ", keys));
     }
     return withDomains(account).toBuilder().addAllNotices(notices).build();
+  }
+
+  /** Another call can have taken the domain since its check. */
+  private Domain addDomain(AccountInfo account, String name, boolean share)
+      throws AccountException, QueueException {
+    try {
+      return domains.addOwner(name, account.getId(), share);
+    } catch (AccountException e) {
+      if (domains.store().hasHadDomain(account.getId())) {
+        throw new AccountException(
+            e.reason(),
+            "the account %s was created, but without %s and the domains after it: %s"
+                .formatted(account.getName(), name, e.getMessage()));
+      }
+      var _ =
+          removals.remove(
+              RemoveAccountRequest.newBuilder()
+                  .setName(account.getName())
+                  .setId(account.getId())
+                  .build(),
+              Caller.current().name());
+      throw e;
+    }
   }
 
   private AccountInfo changed(AccountStore.Written written) {

@@ -124,6 +124,24 @@ class AccountChangesTest {
   }
 
   @Test
+  void a_new_account_shares_a_domain_only_on_request_and_a_new_domain_has_a_key() {
+    String account = "{'account': {'roles': ['send'], 'domains': ['a.example', '%s']}%s}";
+    json(call("PUT", "bank", "{'account': {'roles': ['send'], 'domains': ['bank.example']}}"));
+    assertThat(json(admin.get("/v1/admin/domains/bank.example")).get("keys")).hasSize(1);
+
+    for (String domain : List.of("bank.example", "pay.bank.example")) {
+      assertRefused(call("PUT", "second", account.formatted(domain, "")), 409, "belongs to bank");
+    }
+    assertThat(admin.get(ACCOUNTS + "second").statusCode()).isEqualTo(404);
+    assertThat(admin.get("/v1/admin/domains/a.example").statusCode()).isEqualTo(404);
+
+    assertThat(
+            json(call("PUT", "second", account.formatted("bank.example", ", 'share': true")))
+                .toString())
+        .contains("now share bank.example");
+  }
+
+  @Test
   void an_unknown_zone_is_refused() {
     for (String zone : List.of("'zones': ['defualt']", "'ownZone': 'defualt'")) {
       assertRefused(

@@ -83,10 +83,18 @@ public final class AccountCommand extends AdminCommand {
               paramLabel = "DOMAIN",
               split = ",",
               description =
-                  "Make the account an owner of this domain and its subdomains. It can then send only from its own domains. Repeatable.")
+                  "Make the account an owner of this domain and its subdomains. It can then send only from its own domains. A new domain gets a DKIM key. Repeatable.")
           @Nullable List<String> domains,
+      @Option(
+              names = "--share",
+              description =
+                  "Accept a domain that another account owns, or a subdomain of such a domain. The new account can then send and sign mail in the name of that account.")
+          boolean share,
       @Mixin ReasonOption reason)
       throws AdminException {
+    if (!share && !AccountOptions.withoutEmpty(domains).isEmpty()) {
+      requireNode(LEVEL, "would share a domain of another account without asking");
+    }
     SetAccountRequest request =
         SetAccountRequest.newBuilder()
             .setAccount(
@@ -97,6 +105,7 @@ public final class AccountCommand extends AdminCommand {
                     .addAllDomains(AccountOptions.withoutEmpty(domains)))
             .setPassword(generate ? "" : password())
             .setCreate(true)
+            .setShare(share)
             .setReason(reason.text())
             .build();
     AccountInfo added = rpc(AccountsGrpc.getSetAccountMethod(), request);

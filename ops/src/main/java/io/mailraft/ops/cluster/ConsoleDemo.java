@@ -363,6 +363,16 @@ public final class ConsoleDemo implements AutoCloseable {
   /** Creates an account with an API key and a DKIM key, and returns its id. */
   private String addAccount(AdminClient admin, Customer customer, String dkimKey)
       throws AdminException {
+    // First, because the new account would add its domain with a key that waits for its record.
+    DkimKeyInfo dkim =
+        admin.call(
+            DkimKeysGrpc.getAddDkimKeyMethod(),
+            AddDkimKeyRequest.newBuilder()
+                .setDomain(customer.domain())
+                .setSelector("demo")
+                .setPrivateKey(dkimKey)
+                .build(),
+            TIMEOUT);
     AccountInfo.Builder account =
         AccountInfo.newBuilder()
             .setName(customer.account())
@@ -380,15 +390,6 @@ public final class ConsoleDemo implements AutoCloseable {
         AddKeyRequest.newBuilder().setAccount(customer.account()).setName("demo").build();
     keys.put(
         customer.account(), admin.call(AccountsGrpc.getAddKeyMethod(), key, TIMEOUT).getSecret());
-    DkimKeyInfo dkim =
-        admin.call(
-            DkimKeysGrpc.getAddDkimKeyMethod(),
-            AddDkimKeyRequest.newBuilder()
-                .setDomain(customer.domain())
-                .setSelector("demo")
-                .setPrivateKey(dkimKey)
-                .build(),
-            TIMEOUT);
     receivers
         .dns()
         .txt(

@@ -13,16 +13,13 @@ import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.AccountException;
 import io.mailraft.security.account.AccountException.Reason;
-import io.mailraft.security.account.KeyCreations;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * Changes of sender domains. Names have the form of {@link DomainName}. Thread-safe.
@@ -31,7 +28,7 @@ import java.util.stream.Collectors;
  * its result is unknown after a timeout, and {@link SecretsUnavailableException} if the nodes have
  * different keys for secrets.
  */
-public final class Domains implements KeyCreations {
+public final class Domains {
   /** Leaves room for the labels of the DKIM records in a name of 253 characters. */
   private static final int NAME_CHARS_MAX = 220;
 
@@ -448,24 +445,6 @@ public final class Domains implements KeyCreations {
       removeOwner(domain.name(), accountId);
     }
     return owned;
-  }
-
-  @Override
-  public Map<String, List<String>> creators(String accountId) {
-    return store
-        .ofAccount(accountId)
-        .collect(
-            Collectors.toMap(
-                domain -> "domain " + domain.name(), domain -> domain.stored().getCreatedByList()));
-  }
-
-  @Override
-  public void removeCreatedBy(String accountId, String keyId) throws QueueException {
-    for (Domain domain : store.ofAccount(accountId).toList()) {
-      if (domain.stored().getCreatedByList().contains(keyId)) {
-        removeOwner(domain.name(), accountId);
-      }
-    }
   }
 
   /**

@@ -203,7 +203,7 @@ export function AccountButton({ text, account, onDone }) {
     <${DialogButton} text=${text} submit="Save" tone=${account ? undefined : "primary"} action=${save} onOpen=${start} onDone=${onDone}>
       <${Field} label="Name" ...${field("name")} required disabled=${Boolean(account)} autofocus />
       ${!account && html`<${Field} label="Sender domains" hint="Domains that it owns; its page adds more" ...${field("domains")} />`}
-      ${form.domains && html`<${Check} label="Share these domains with the accounts that own them" ...${field("share")} />`}
+      ${form.domains && html`<${Check} label="Share them with their owners" ...${field("share")} />`}
       <${Field} label="Password" type="password" autocomplete="new-password" hint=${account ? "Empty: unchanged" : "Empty: only API keys can log in"} ...${field("password")} />
       <fieldset>
         <legend>Roles</legend>
