@@ -55,13 +55,16 @@ final class CertificateService extends CertificatesGrpc.CertificatesImplBase {
             identities.add(acme.identity());
           }
           for (TlsIdentity identity : identities) {
-            response.addCertificates(info(identity));
+            for (X509Certificate certificate : identity.certificates()) {
+              response.addCertificates(info(identity, certificate));
+            }
           }
           return response.build();
         });
   }
 
-  private CertificateInfo info(TlsIdentity identity) throws CertificateParsingException {
+  private CertificateInfo info(TlsIdentity identity, X509Certificate certificate)
+      throws CertificateParsingException {
     ListenerCertificate source = identity.source();
     CertificateInfo.Builder info =
         CertificateInfo.newBuilder()
@@ -71,7 +74,6 @@ final class CertificateService extends CertificatesGrpc.CertificatesImplBase {
     (source instanceof ListenerCertificate.Acme ? acme.failure() : identity.reloadFailure())
         .ifPresent(info::setError);
     if (!info.getTemporary()) {
-      X509Certificate certificate = identity.certificate();
       info.setIssuer(certificate.getIssuerX500Principal().getName())
           .setNotAfterMillis(Math.max(0, certificate.getNotAfter().toInstant().toEpochMilli()));
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();

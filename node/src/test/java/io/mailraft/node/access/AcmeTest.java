@@ -33,7 +33,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -184,17 +183,17 @@ class AcmeTest {
     Problem problem = awaitProblem("The order of the certificate");
     assertThat(problem.getSeverity()).isEqualTo("warning");
     assertThat(problem.getCause()).startsWith(OWN + ": ");
+    await("the renewal", () -> list().getCertificatesCount() == 2);
     assertThat(list().getCertificates(0).getNamesList()).contains(OWN);
-
-    clockOffset = Duration.ofDays(88);
-    awaitNames(SHARED);
+    assertThat(list().getCertificates(1).getNamesList()).containsExactly(SHARED);
     assertThat(list().getAcme().getError()).startsWith(OWN + ": ");
     assertThat(renew(true).getError()).startsWith(OWN + ": ");
     assertThat(pebble.requests(PebbleProcess.FINALIZE)).isEqualTo(2);
 
     pebble.dns().address(OWN, "127.0.0.1");
     clockOffset = clockOffset.plusHours(1);
-    awaitNames(SHARED, OWN);
+    await("one certificate for both", () -> list().getCertificatesCount() == 1);
+    assertThat(list().getCertificates(0).getNamesList()).containsExactlyInAnyOrder(SHARED, OWN);
     // By this clock, the new certificate is already due.
     assertThat(list().getAcme().getOrdering()).isFalse();
     assertThat(list().getAcme().getError()).isEmpty();
@@ -321,12 +320,6 @@ class AcmeTest {
     var _ = node.admin().call(CertificatesGrpc.getRenewCertificateMethod(), request, TIMEOUT);
     await("the end of the attempt", () -> !list().getAcme().getOrdering());
     return list().getAcme();
-  }
-
-  private void awaitNames(String... names) throws Exception {
-    await(
-        "a certificate for " + List.of(names),
-        () -> Set.copyOf(list().getCertificates(0).getNamesList()).equals(Set.of(names)));
   }
 
   private List<Problem> problems() {

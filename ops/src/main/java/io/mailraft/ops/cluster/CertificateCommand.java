@@ -109,6 +109,7 @@ public final class CertificateCommand extends AdminCommand {
     if (response.getCertificatesCount() == 0) {
       out.println("No listener of node " + ConsoleText.printable(response.getNode()) + " has TLS.");
     }
+    boolean isOrderPrinted = false;
     for (CertificateInfo certificate : response.getCertificatesList()) {
       out.println(ConsoleText.printable(certificate.getSource()));
       if (certificate.getTemporary()) {
@@ -125,7 +126,8 @@ public final class CertificateCommand extends AdminCommand {
               ? "none; set tls: { acme: true } in mailraft.yaml"
               : String.join(", ", certificate.getListenersList()));
       line(out, "not loaded", certificate.getError());
-      if (certificate.getSource().equals("ACME")) {
+      if (certificate.getSource().equals("ACME") && !isOrderPrinted) {
+        isOrderPrinted = true;
         printOrder(response, out);
       }
     }
@@ -135,7 +137,9 @@ public final class CertificateCommand extends AdminCommand {
     AcmeInfo acme = response.getAcme();
     line(out, "last error", acme.getError());
     String next =
-        acme.getOrdering() ? "in progress" : ConsoleText.time(acme.getNextAttemptMillis());
+        acme.getNextAttemptMillis() == 0
+            ? "never; no listener has a host name with a domain"
+            : acme.getOrdering() ? "in progress" : ConsoleText.time(acme.getNextAttemptMillis());
     line(out, "next order", response.hasAcme() ? next : "never; node.acme.acceptTerms is not set");
   }
 

@@ -8,36 +8,37 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.StoredAcmeKey;
 import io.mailraft.api.secrets.StoredAcmeOrder;
+import io.mailraft.api.secrets.StoredAcmeRefusal;
 import io.mailraft.api.secrets.StoredAcmeState;
 import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.security.acme.AcmeStore.Issued;
 import io.mailraft.security.acme.AcmeStore.Progress;
+import io.mailraft.security.acme.OrderRequests.InvalidOrderException;
+import io.mailraft.security.acme.RefusedOrderException.Step;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
-import java.util.stream.Collectors;
 import org.shredzone.acme4j.Account;
 import org.shredzone.acme4j.AccountBuilder;
-import org.shredzone.acme4j.AcmeJsonResource;
-import org.shredzone.acme4j.Authorization;
-import org.shredzone.acme4j.Identifier;
 import org.shredzone.acme4j.Login;
 import org.shredzone.acme4j.Order;
-import org.shredzone.acme4j.Problem;
 import org.shredzone.acme4j.Status;
-import org.shredzone.acme4j.challenge.Http01Challenge;
 import org.shredzone.acme4j.exception.AcmeException;
 import org.shredzone.acme4j.exception.AcmeLazyLoadingException;
 import org.shredzone.acme4j.exception.AcmeNetworkException;
@@ -46,8 +47,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt of the leader to get a certificate (RFC 8555 7.4). It ends with a stored certificate,
- * or with a stored error and the time of the next attempt.
+ * One attempt of the leader to get a certificate (RFC 8555 7.4). It stores a certificate for the
+ * names that the authority accepts, and an error with the time of the next attempt for each other
+ * name. A failure that no name explains makes all names wait.
  *
  * <p>An order is stored with its key and its challenges before the authority validates them. The
  * further steps follow from its status at the authority, so any node can continue them. Each write
@@ -56,45 +58,49 @@ import org.slf4j.LoggerFactory;
 final class AcmeAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(AcmeAttempt.class);
 
-  /** Time after which an attempt stops polling. The next one continues the order. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
-
   /** Age from which an order is not continued, because it is stuck or its result is old. */
   private static final Duration ORDER_AGE_MAX = Duration.ofDays(1);
 
   private static final Duration RETRY_AFTER_MAX = Duration.ofDays(2);
-  private static final Duration POLL_MIN = Duration.ofMillis(250);
-  private static final Duration POLL_MAX = Duration.ofSeconds(5);
+
+  /** Names that fail for long are tried at multiples of this time, so that they share an order. */
+  private static final Duration RETRY_GRID = Duration.ofMinutes(30);
+
+  /** Let's Encrypt allows 300 orders in three hours, and does not count refused ones. */
+  private static final int ORDER_TRIALS_MAX = 40;
+
+  /** Each accepted trial is a certificate, of which Let's Encrypt issues 50 a week for a domain. */
+  private static final int CERTIFICATE_TRIALS_MAX = 12;
+
+  /** Failed attempts after which an internal error of the authority is blamed on names. */
+  private static final int TRANSIENT_FAILURES = 2;
+
   private static final int ERROR_CHARS_MAX = 1000;
+  private static final int NAME_ERROR_BYTES_MAX = 600;
 
   private final ClusterControl cluster;
   private final AcmeStore store;
   private final AcmeNames wanted;
   private final AcmeClient client;
   private final AcmeSettings settings;
-  private final Optional<RenewalSchedule> current;
-  private final long startNanos = System.nanoTime();
   private Progress progress;
-  private Duration pause = POLL_MIN;
 
-  /**
-   * @param current schedule of the stored certificate; empty if there is no usable one
-   */
+  /** Key for the orders of this attempt, until one of them has its certificate. */
+  private Optional<KeyPair> orderKey = Optional.empty();
+
   AcmeAttempt(
       ClusterControl cluster,
       AcmeStore store,
-      AcmeNames names,
+      AcmeNames wanted,
       AcmeClient client,
       AcmeSettings settings,
-      Progress progress,
-      Optional<RenewalSchedule> current) {
+      Progress progress) {
     this.cluster = cluster;
     this.store = store;
-    this.wanted = names;
+    this.wanted = wanted;
     this.client = client;
     this.settings = settings;
     this.progress = progress;
-    this.current = current;
   }
 
   /**
@@ -106,7 +112,7 @@ final class AcmeAttempt {
     try {
       // A node that cannot store an order, or has an outdated state, must not contact the
       // authority.
-      save(state());
+      save(state().clearRefusals().putAllRefusals(needs().refusals()));
       cluster.changes().awaitAllNodes();
       checkResponsible();
       obtainOrStoreFailure();
@@ -130,8 +136,14 @@ final class AcmeAttempt {
         throw new InterruptedException();
       }
       LOG.debug("cause of the failed ACME attempt", e);
-      StoredAcmeState.Builder next = client.wasRefused() ? state().clearOrder() : state();
-      save(failed(next, describe(e), current));
+      boolean isOver = client.wasRefused() || e instanceof InvalidOrderException;
+      save(
+          failed(
+              isOver ? state().clearOrder() : state(),
+              describe(e),
+              e instanceof RefusedOrderException refusal
+                  ? refusal.retryAfter()
+                  : client.retryAfter()));
     }
   }
 
@@ -143,43 +155,169 @@ final class AcmeAttempt {
           QueueException,
           InterruptedException {
     Login login = login();
-    Instant created = Instant.ofEpochMilli(state().getOrder().getCreatedMillis());
-    Order order;
-    if (state().hasOrder() && Duration.between(created, now()).abs().compareTo(ORDER_AGE_MAX) < 0) {
-      order = login.bindOrder(URI.create(state().getOrder().getUrl()).toURL());
-      LOG.info("ACME order continued url={}", order.getLocation());
-    } else {
-      order = create(login, settings.names(), "");
+    List<String> names = needs().names();
+    boolean isRepeated =
+        state().getFailures() >= TRANSIENT_FAILURES
+            || names.stream().anyMatch(state()::containsRefusals);
+    var requests =
+        new OrderRequests(
+            client, login, cluster.clusterClock(), this::checkResponsible, isRepeated);
+    Optional<Order> open = Optional.empty();
+    if (isContinued(names)) {
+      names = state().getOrder().getNamesList();
+      open = Optional.of(login.bindOrder(URI.create(state().getOrder().getUrl()).toURL()));
+      LOG.info("ACME order continued url={}", open.get().getLocation());
     }
-    for (Map<String, String> errors = validate(order);
-        !errors.isEmpty();
-        errors = validate(order)) {
-      String earlier = state().getOrder().getOmission();
-      String error =
-          errors.entrySet().stream()
-              .map(each -> each.getKey() + ": " + each.getValue())
-              .collect(Collectors.joining("; ", earlier.isEmpty() ? "" : earlier + "; ", ""));
-      List<String> valid = names(order).stream().filter(not(errors::containsKey)).toList();
-      if (valid.isEmpty() || !isWorthOrdering(valid)) {
-        save(failed(state().clearOrder(), error, current));
+    while (open.isPresent() || isWorthOrdering(names)) {
+      try {
+        complete(requests, open.isPresent() ? open.get() : create(requests, names), names);
         return;
+      } catch (RefusedOrderException refusal) {
+        open = Optional.empty();
+        save(state().clearOrder());
+        names = withoutRefused(requests, names, refusal);
       }
-      order = create(login, valid, shortened(error));
     }
-    finish(order);
+    // Names can be left that get a certificate only together with refused ones.
+    CertificateNeeds left = needs();
+    save(
+        left.isDue()
+            ? failed(state().clearOrder(), left.describeRefusals(), Optional.empty())
+            : withoutFailure(state()));
   }
 
-  /** A name that fails, like that of a dead node, must not let the certificate of all expire. */
-  private boolean isWorthOrdering(List<String> valid) {
-    if (current.isEmpty()) {
-      return true;
+  /** Returns whether the stored order is recent, and lacks only refused names. */
+  private boolean isContinued(List<String> names) {
+    StoredAcmeOrder order = state().getOrder();
+    Instant created = Instant.ofEpochMilli(order.getCreatedMillis());
+    return Duration.between(created, now()).abs().compareTo(ORDER_AGE_MAX) < 0
+        && settings.names().containsAll(order.getNamesList())
+        && names.stream()
+            .allMatch(
+                name -> order.getNamesList().contains(name) || state().containsRefusals(name));
+  }
+
+  private boolean isWorthOrdering(List<String> names) {
+    CertificateNeeds needs = needs();
+    // Nodes of an older release serve only the newest certificate.
+    return needs.isImprovedBy(names)
+        && (!wanted.isUpgrading() || needs.omitted(names).isEmpty() || isEnding(needs));
+  }
+
+  private static boolean isEnding(CertificateNeeds needs) {
+    return needs.newest().filter(certificate -> certificate.isEnding(needs.now())).isPresent();
+  }
+
+  /**
+   * Stores the names that have caused a refusal, and returns the others.
+   *
+   * @return fewer names than before
+   * @throws RefusedOrderException if no name explains the refusal
+   */
+  private List<String> withoutRefused(
+      OrderRequests requests, List<String> names, RefusedOrderException refusal)
+      throws AcmeException,
+          IOException,
+          GeneralSecurityException,
+          SecretsUnavailableException,
+          QueueException,
+          InterruptedException {
+    StoredAcmeState.Builder next = state();
+    List<String> named = names.stream().filter(refusal.reasons()::containsKey).toList();
+    if (!named.isEmpty()) {
+      named.forEach(name -> addRefusal(next, name, refusal));
+      save(next);
+      return names.stream().filter(not(named::contains)).toList();
     }
-    Instant now = now();
-    boolean isNeeded =
-        state().getRequested()
-            || !current.get().due(valid, settings.directory().toString(), now).isAfter(now);
-    List<String> failed = settings.names().stream().filter(not(valid::contains)).toList();
-    return current.get().allowsOmission(failed, isNeeded, now);
+    NameSearch<RefusedOrderException> search = search(requests, names, refusal);
+    if (search.accepted().size() == names.size()) {
+      // The refusal has passed. A further one must not start another search.
+      if (isWorthOrdering(names)) {
+        complete(requests, create(requests, names), names);
+      }
+      return List.of();
+    }
+    StoredAcmeState.Builder searched = state();
+    search.refused().forEach((name, cause) -> addRefusal(searched, name, cause));
+    for (String name : search.undecided()) {
+      int failures = needs().refusal(name).getFailures();
+      String error = "in an order with other names: " + refusal.getMessage();
+      addRefusal(searched, name, failures, error, Optional.empty());
+    }
+    save(searched);
+    return search.accepted();
+  }
+
+  /**
+   * Finds the names that the authority accepts by orders for parts of them. If the refusal came
+   * after the creation of the order, only a complete order with its certificate can show that.
+   *
+   * @throws RefusedOrderException if no name explains the refusal
+   */
+  private NameSearch<RefusedOrderException> search(
+      OrderRequests requests, List<String> names, RefusedOrderException refusal)
+      throws AcmeException,
+          IOException,
+          GeneralSecurityException,
+          SecretsUnavailableException,
+          QueueException,
+          InterruptedException {
+    CertificateNeeds needs = needs();
+    boolean isEarly = refusal.step() == Step.NEW_ORDER;
+    var search =
+        new NameSearch<RefusedOrderException>(
+            names.stream().filter(needs::has).toList(),
+            names.stream()
+                .filter(not(needs::has))
+                // Some authorities need one name that is short enough for a common name.
+                .sorted(
+                    Comparator.<String>comparingInt(name -> needs.refusal(name).getFailures())
+                        .thenComparingInt(String::length))
+                .toList(),
+            isEarly ? ORDER_TRIALS_MAX : CERTIFICATE_TRIALS_MAX);
+    while (search.hasTrial()) {
+      List<String> trial = search.trial();
+      try {
+        if (isEarly) {
+          var _ = requests.create(trial, Optional.empty());
+        } else if (isWorthOrdering(trial)) {
+          complete(requests, create(requests, trial), trial);
+        }
+        search.onAccepted();
+      } catch (RefusedOrderException e) {
+        if (state().hasOrder()) {
+          save(state().clearOrder());
+        }
+        search.onRefused(e);
+      }
+    }
+    if (search.accepted().isEmpty()) {
+      throw refusal;
+    }
+    if (isEarly && !search.refused().isEmpty()) {
+      // A fault of the account that has begun during the search refuses this order, too.
+      var _ = requests.create(search.accepted(), Optional.empty());
+      for (var each : search.refused().entrySet()) {
+        if (each.getValue().isRateLimit()
+            && needs.has(each.getKey())
+            && !isEnding(needs)
+            && names.stream().allMatch(needs::has)
+            && isAccepted(requests, each.getKey())) {
+          // The limit is one for this set of names. A smaller set would only evade it.
+          throw refusal;
+        }
+      }
+    }
+    return search;
+  }
+
+  private static boolean isAccepted(OrderRequests requests, String name) throws AcmeException {
+    try {
+      var _ = requests.create(List.of(name), Optional.empty());
+      return true;
+    } catch (RefusedOrderException _) {
+      return false;
+    }
   }
 
   /** Finds or creates the account, and replaces one that was deactivated (RFC 8555 7.3.6). */
@@ -219,166 +357,159 @@ final class AcmeAttempt {
     }
   }
 
-  private Order create(Login login, List<String> names, String omission)
+  private Order create(OrderRequests requests, List<String> names)
       throws AcmeException, GeneralSecurityException, SecretsUnavailableException, QueueException {
-    EntryChange key = store.put(AcmeStore.ORDER, AcmeStore.newKey(), StoredAcmeKey.newBuilder());
-    Order order = login.newOrder().domains(names).create();
+    // Before the request, because a node that cannot store the key must not create an order.
+    if (orderKey.isEmpty()) {
+      orderKey = Optional.of(AcmeStore.newKey());
+    }
+    EntryChange key = store.put(AcmeStore.ORDER, orderKey.get(), StoredAcmeKey.newBuilder());
+    Optional<X509Certificate> replaced =
+        store.readableCertificates(settings, now()).stream()
+            .findFirst()
+            .filter(each -> each.schedule().directory().equals(settings.directory().toString()))
+            .filter(each -> names.stream().anyMatch(each.schedule().names()::contains))
+            .map(each -> each.chain().getFirst());
+    Order order = requests.create(names, replaced);
     StoredAcmeOrder.Builder stored =
         StoredAcmeOrder.newBuilder()
             .setUrl(order.getLocation().toString())
             .setCreatedMillis(now().toEpochMilli())
-            .setOmission(omission);
-    for (Authorization authorization : order.getAuthorizations()) {
-      if (authorization.getStatus() == Status.PENDING) {
-        Http01Challenge challenge = challenge(authorization);
-        stored.putChallenges(challenge.getToken(), challenge.getAuthorization());
-      }
-    }
+            .addAllNames(names)
+            .putAllChallenges(requests.challenges(order, names));
     save(state().setOrder(stored), key);
     LOG.info("ACME order created names={} url={}", names, order.getLocation());
     return order;
   }
 
-  private static Http01Challenge challenge(Authorization authorization) throws AcmeException {
-    return authorization
-        .findChallenge(Http01Challenge.class)
-        .orElseThrow(() -> new AcmeException("the authority does not offer the challenge http-01"));
-  }
-
-  /** Lets the authority validate all names, and returns its reasons by the names that fail. */
-  private Map<String, String> validate(Order order) throws AcmeException, InterruptedException {
-    Map<String, String> errors = new TreeMap<>();
-    if (order.getStatus() != Status.PENDING && order.getStatus() != Status.INVALID) {
-      return errors;
-    }
-    // A shared name can lead the authority to any node.
-    cluster.changes().awaitAllNodes();
-    for (Authorization authorization : order.getAuthorizations()) {
-      if (authorization.getStatus() == Status.PENDING
-          && challenge(authorization).getStatus() == Status.PENDING) {
-        challenge(authorization).trigger();
-      }
-    }
-    for (Authorization authorization : order.getAuthorizations()) {
-      while (authorization.getStatus() == Status.PENDING) {
-        poll(authorization);
-      }
-      if (authorization.getStatus() != Status.VALID) {
-        errors.put(
-            authorization.getIdentifier().getDomain(),
-            authorization
-                .findChallenge(Http01Challenge.class)
-                .flatMap(Http01Challenge::getError)
-                .map(Problem::toString)
-                .orElse("the authorization is " + authorization.getStatus()));
-      }
-    }
-    return errors;
-  }
-
-  private void finish(Order order)
+  /** Performs the remaining steps of the stored order, and stores its certificate. */
+  private void complete(OrderRequests requests, Order order, List<String> names)
       throws AcmeException,
           IOException,
           GeneralSecurityException,
           SecretsUnavailableException,
           QueueException,
           InterruptedException {
+    // A shared name can lead the authority to any node.
+    cluster.changes().awaitAllNodes();
+    requests.validate(order, names);
     KeyPair key =
         store.key(AcmeStore.ORDER).orElseThrow(() -> new IOException("the order has no key"));
-    while (order.getStatus() == Status.PENDING) {
-      poll(order);
-    }
-    if (order.getStatus() == Status.READY) {
-      checkResponsible();
-      order.execute(key);
-    }
-    while (order.getStatus() == Status.READY || order.getStatus() == Status.PROCESSING) {
-      poll(order);
-    }
-    if (order.getStatus() != Status.VALID) {
-      String error = order.getError().map(Problem::toString).orElse("the order is invalid");
-      save(failed(state().clearOrder(), error, current));
-      return;
-    }
-    List<X509Certificate> chain = order.getCertificate().getCertificateChain();
-    if (chain.isEmpty() || !chain.getFirst().getPublicKey().equals(key.getPublic())) {
-      save(failed(state().clearOrder(), "the authority sent no certificate for the key", current));
-      return;
-    }
-    saveCertificate(key, chain, names(order));
-  }
-
-  private void saveCertificate(KeyPair key, List<X509Certificate> chain, List<String> names)
-      throws GeneralSecurityException, SecretsUnavailableException, QueueException {
-    String omission = state().getOrder().getOmission();
+    List<X509Certificate> chain = requests.finish(order, names, key);
     StoredAcmeKey.Builder stored =
         StoredAcmeKey.newBuilder()
-            .addAllNames(omission.isEmpty() ? settings.names() : names)
+            .addAllNames(names)
             .setDirectory(settings.directory().toString())
             .setHasNodeNames(wanted.hasAllNodeNames())
             .setIssuedMillis(now().toEpochMilli());
     for (X509Certificate certificate : chain) {
       stored.addChain(ByteString.copyFrom(certificate.getEncoded()));
     }
-    RenewalSchedule schedule = AcmeStore.schedule(stored, chain.getFirst());
-    save(
-        omission.isEmpty()
-            ? AcmeStore.idle(settings).toBuilder()
-            : failed(state().clearOrder().clearRequested(), omission, Optional.of(schedule)),
-        store.put(AcmeStore.CERTIFICATE, key, stored),
-        store.deletion(AcmeStore.ORDER));
+    List<Issued> present = store.readableCertificates(settings, now());
+    List<EntryChange> keys =
+        new ArrayList<>(store.replacement(key, stored, present, settings.names()));
+    keys.add(store.deletion(AcmeStore.ORDER));
+    StoredAcmeState.Builder next = withoutFailure(state()).clearRequested();
+    names.forEach(next::removeRefusals);
+    save(next, keys.toArray(EntryChange[]::new));
+    orderKey = Optional.empty();
     LOG.info(
         "ACME certificate issued names={} until={}",
         names,
         chain.getFirst().getNotAfter().toInstant());
   }
 
-  private static List<String> names(Order order) {
-    return order.getIdentifiers().stream().map(Identifier::getDomain).toList();
-  }
-
-  private void poll(AcmeJsonResource resource) throws AcmeException, InterruptedException {
-    if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
-      throw new AcmeException("the authority has no result after " + TIMEOUT.toMinutes() + " min");
-    }
-    Duration asked =
-        resource.getRetryAfter().map(time -> Duration.between(now(), time)).orElse(pause);
-    Duration wait = Comparators.max(pause, Comparators.min(asked, AcmeClient.TIMEOUT));
-    Thread.sleep(wait); // ACME has no notifications (RFC 8555 7.5.1).
-    pause = Comparators.min(pause.plus(POLL_MIN), POLL_MAX);
-    checkResponsible();
-    var _ = resource.fetch();
-  }
-
   private void checkResponsible() {
     if (!cluster.entries().leading()) {
       throw new CancellationException("this node no longer leads");
     }
-    if (!wanted.wanted().equals(Optional.of(settings))) {
-      throw new CancellationException("the section acme has changed");
+    if (wanted
+        .wanted()
+        .filter(now -> AcmeStore.idle(now).equals(AcmeStore.idle(settings)))
+        .filter(now -> Set.copyOf(now.names()).equals(Set.copyOf(settings.names())))
+        .isEmpty()) {
+      throw new CancellationException("the names or the authority have changed");
     }
   }
 
-  /** Adds a failure to a state, and logs it. */
+  /** Removes the order, and the failure of the whole attempt. */
+  static StoredAcmeState.Builder withoutFailure(StoredAcmeState.Builder state) {
+    return state
+        .clearOrder()
+        .clearFailures()
+        .clearError()
+        .clearFailedMillis()
+        .clearFailedNames()
+        .clearNextAttemptMillis();
+  }
+
+  /** Adds a failure of the whole attempt to a state, and logs it. */
   private StoredAcmeState.Builder failed(
-      StoredAcmeState.Builder state, String error, Optional<RenewalSchedule> certificate) {
-    Instant now = now();
+      StoredAcmeState.Builder state, String error, Optional<Instant> retryAfter) {
     int failures = state.getFailures() + 1;
-    Instant next =
-        Comparators.max(
-            now.plus(RenewalSchedule.retryDelay(failures, certificate)),
-            Comparators.min(client.retryAfter().orElse(now), now.plus(RETRY_AFTER_MAX)));
-    LOG.warn("ACME attempt failed count={} next={} error=\"{}\"", failures, next, shortened(error));
+    Instant next = notBefore(now().plus(retryDelay(failures)), retryAfter);
+    String text = shortened(error, ERROR_CHARS_MAX);
+    LOG.warn("ACME attempt failed count={} next={} error=\"{}\"", failures, next, text);
     return state
         .setFailures(failures)
-        .setError(shortened(error))
-        .setFailedMillis(now.toEpochMilli())
+        .setError(text)
+        .setFailedMillis(now().toEpochMilli())
+        .clearFailedNames()
+        .addAllFailedNames(settings.names())
         .setNextAttemptMillis(next.toEpochMilli());
   }
 
-  private static String shortened(String error) {
-    return CharMatcher.javaIsoControl()
-        .replaceFrom(StoredTexts.shortened(error, ERROR_CHARS_MAX), ' ');
+  private void addRefusal(StoredAcmeState.Builder state, String name, RefusedOrderException cause) {
+    int failures = needs().refusal(name).getFailures() + 1;
+    addRefusal(state, name, failures, cause.reason(name), cause.retryAfter());
+  }
+
+  private void addRefusal(
+      StoredAcmeState.Builder state,
+      String name,
+      int failures,
+      String error,
+      Optional<Instant> retryAfter) {
+    Duration delay = retryDelay(Math.max(1, failures));
+    Instant usual = now().plus(delay);
+    if (delay.compareTo(RETRY_GRID.multipliedBy(2)) >= 0) {
+      usual =
+          usual
+              .truncatedTo(ChronoUnit.SECONDS)
+              .minusSeconds(usual.getEpochSecond() % RETRY_GRID.toSeconds());
+    }
+    Instant next = notBefore(usual, retryAfter);
+    // A character can take three bytes.
+    String text = shortened(error, NAME_ERROR_BYTES_MAX);
+    if (text.getBytes(StandardCharsets.UTF_8).length > NAME_ERROR_BYTES_MAX) {
+      text = shortened(error, NAME_ERROR_BYTES_MAX / 3);
+    }
+    LOG.warn("ACME name refused name={} count={} next={} error=\"{}\"", name, failures, next, text);
+    state.putRefusals(
+        name,
+        StoredAcmeRefusal.newBuilder()
+            .setFailures(failures)
+            .setError(text)
+            .setFailedMillis(now().toEpochMilli())
+            .setNextAttemptMillis(next.toEpochMilli())
+            .build());
+  }
+
+  private Duration retryDelay(int failures) {
+    return RenewalSchedule.retryDelay(failures, needs().newest());
+  }
+
+  private Instant notBefore(Instant usual, Optional<Instant> retryAfter) {
+    return Comparators.max(
+        usual, Comparators.min(retryAfter.orElse(usual), now().plus(RETRY_AFTER_MAX)));
+  }
+
+  private CertificateNeeds needs() {
+    return store.needs(settings, progress.state(), now());
+  }
+
+  private static String shortened(String error, int charsMax) {
+    return CharMatcher.javaIsoControl().replaceFrom(StoredTexts.shortened(error, charsMax), ' ');
   }
 
   /** Returns the reason of the authority or of the network, which acme4j can wrap twice. */

@@ -70,6 +70,11 @@ final class AcmeClient implements AutoCloseable {
     return session;
   }
 
+  /** Returns the status of the last response; 0 if the last request had none. */
+  int status() {
+    return lastStatus;
+  }
+
   /** Returns whether the last request was refused, and a repetition would be refused again. */
   boolean wasRefused() {
     return lastStatus / 100 == 4 && lastStatus != 429;

@@ -1,5 +1,6 @@
 package io.mailraft.security.acme;
 
+import com.linecorp.armeria.common.TlsKeyPair;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.config.node.ListenerCertificate;
@@ -17,9 +18,11 @@ import io.mailraft.security.secrets.SecretStore;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +46,11 @@ public final class AcmeFollower {
   private volatile Optional<AcmeSettings> wanted = Optional.empty();
   private volatile long loadedRevision;
   private volatile boolean isRead;
+
+  /** Used only by {@link #refresh}. */
+  private List<Issued> loaded = List.of();
+
+  private Optional<Issued> loadedUsual = Optional.empty();
 
   /** Used only by the periodic task. */
   private long flushedRevision;
@@ -87,16 +95,51 @@ public final class AcmeFollower {
 
   private void loadCertificate() {
     try {
-      Optional<Issued> newer = store.certificate().filter(it -> it.revision() != loadedRevision);
-      if (newer.isPresent()) {
-        identity.replace(newer.get().key(), newer.get().chain());
-        loadedRevision = newer.get().revision();
-        LOG.info("ACME certificate loaded until={}", newer.get().schedule().notAfter());
+      List<Issued> all =
+          store.certificates(
+              wanted.map(AcmeSettings::names).orElse(List.of()), cluster.clusterClock().instant());
+      if (!all.isEmpty()) {
+        Issued usual = usual(all);
+        if (!all.equals(loaded) || !loadedUsual.equals(Optional.of(usual))) {
+          List<TlsKeyPair> pairs = all.stream().map(AcmeFollower::pair).toList();
+          identity.replace(pairs.get(all.indexOf(usual)), pairs);
+          loaded = all;
+          loadedUsual = Optional.of(usual);
+          loadedRevision = all.getFirst().row().revision();
+          LOG.info("ACME certificate loaded until={}", usual.schedule().notAfter());
+        }
       }
       failure = Optional.empty();
-    } catch (IOException | GeneralSecurityException e) {
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       failure = Optional.of(String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Returns the certificate for clients that send no server name: the one with the most names of
+   * this node. Clients that work with an older one must continue to work, so that one wins a tie.
+   */
+  private Issued usual(List<Issued> all) {
+    Issued newest = all.getFirst();
+    if (all.size() == 1) {
+      return newest;
+    }
+    List<String> own = names.own();
+    List<String> served = Stream.concat(own.stream(), names.listed().stream()).toList();
+    return all.reversed().stream()
+        .filter(each ->
+            each.equals(newest)
+                || served.stream().anyMatch(name -> has(each, name) && !has(newest, name)))
+        .min(Comparator.comparingLong(each -> own.stream().filter(it -> !has(each, it)).count()))
+        .orElse(newest);
+  }
+
+  private static boolean has(Issued certificate, String name) {
+    return certificate.schedule().names().contains(name);
+  }
+
+  private static TlsKeyPair pair(Issued certificate) {
+    return TlsKeyPair.of(certificate.key().getPrivate(), certificate.chain());
   }
 
   /** Returns the certificate for listeners. It is self-signed until the first order succeeds. */

@@ -98,22 +98,31 @@ final class AcmeNames {
         .ifPresent(
             own -> next.setDirectory(own.directory().toString()).setEmail(own.email().orElse("")));
     for (String name : own()) {
-      // Certificates are public. A name that the operator has left out of acme.names, when only
-      // that list counted, can be internal.
-      boolean wasLeftOut =
-          before
-              .map(entry -> entry.getWithheldNamesList().contains(name))
-              .orElseGet(() -> issued.filter(it -> !it.getHasNodeNames()).isPresent());
-      boolean isChosen =
-          config.acme().isPresent()
-              || listed().contains(name)
-              || issued.filter(it -> it.getNamesList().contains(name)).isPresent();
-      var _ = wasLeftOut && !isChosen ? next.addWithheldNames(name) : next.addNames(name);
+      boolean isChosen = config.acme().isPresent() || listed().contains(name);
+      if (isChosen || !isWithheld(name, before, issued)) {
+        next.addNames(name);
+      } else {
+        next.addWithheldNames(name);
+      }
     }
     if (!before.equals(Optional.of(next.build()))) {
       // After a conflict, the next call has the newer entry.
       var _ = cluster.entries().write(List.of(NODES.put(node, next.build(), revision)));
     }
+  }
+
+  /**
+   * Returns whether the operator has left a name out of {@code acme.names} when only that list
+   * counted. Such a name can be internal, and certificates are public.
+   *
+   * @param before entry of the node; empty at its first start with this release
+   */
+  static boolean isWithheld(
+      String name, Optional<StoredAcmeNode> before, Optional<StoredAcmeKey> issued) {
+    return issued.filter(it -> it.getNamesList().contains(name)).isEmpty()
+        && before
+            .map(entry -> entry.getWithheldNamesList().contains(name))
+            .orElseGet(() -> issued.filter(it -> !it.getHasNodeNames()).isPresent());
   }
 
   /** Deletes the entries of removed nodes, whose ids can be used again. */

@@ -1,6 +1,5 @@
 package io.mailraft.security.acme;
 
-import com.google.common.collect.Comparators;
 import io.mailraft.api.admin.AcmeInfo;
 import io.mailraft.api.secrets.StoredAcmeState;
 import io.mailraft.config.MailraftConfig;
@@ -16,7 +15,6 @@ import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.acme.AcmeStore.Issued;
 import io.mailraft.security.acme.AcmeStore.Progress;
 import io.mailraft.security.secrets.SecretStore;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -44,28 +42,13 @@ public final class AcmeOrders {
   private long renewalInfoNanos = System.nanoTime();
 
   /** What this node knows at one moment. */
-  private record View(
-      AcmeSettings settings, Progress progress, Optional<Issued> certificate, Instant now) {
+  private record View(Progress progress, CertificateNeeds needs) {
+    AcmeSettings settings() {
+      return needs.settings();
+    }
+
     StoredAcmeState state() {
       return progress.state();
-    }
-
-    Instant due() {
-      return certificate
-          .filter(_ -> !state().getRequested())
-          .map(each -> each.schedule().due(settings.names(), settings.directory().toString(), now))
-          .orElse(now);
-    }
-
-    Instant nextAttempt() {
-      // A failure in the future was stored while the clock was ahead.
-      return state().getFailedMillis() > now.plus(Duration.ofMinutes(1)).toEpochMilli()
-          ? due()
-          : Comparators.max(due(), Instant.ofEpochMilli(state().getNextAttemptMillis()));
-    }
-
-    boolean isOrdering() {
-      return !settings.names().isEmpty() && !nextAttempt().isAfter(now);
     }
   }
 
@@ -89,21 +72,11 @@ public final class AcmeOrders {
     // The state is read first, so that its revision also protects against an outdated certificate.
     return names
         .wanted()
-        .map(settings ->
-            new View(
-                settings,
-                store.progress(settings),
-                usableCertificate(),
-                cluster.clusterClock().instant()));
-  }
-
-  private Optional<Issued> usableCertificate() {
-    try {
-      return store.certificate();
-    } catch (IOException _) {
-      // AcmeFollower reports this. A new key is stored only if all nodes have the same secrets key.
-      return Optional.empty();
-    }
+        .map(settings -> {
+          Progress progress = store.progress(settings);
+          return new View(
+              progress, store.needs(settings, progress.state(), cluster.clusterClock().instant()));
+        });
   }
 
   private void orderIfDue() throws QueueException, InterruptedException {
@@ -116,19 +89,25 @@ public final class AcmeOrders {
     }
     names.deleteRemoved();
     View view = known.get();
-    if (view.settings().names().isEmpty()) {
-      return;
-    }
-    if (view.isOrdering()) {
+    CertificateNeeds needs = view.needs();
+    if (needs.isOrdering()) {
       try (AcmeClient client = client(view)) {
-        Optional<RenewalSchedule> current = view.certificate().map(Issued::schedule);
-        new AcmeAttempt(cluster, store, names, client, view.settings(), view.progress(), current)
-            .run();
+        new AcmeAttempt(cluster, store, names, client, view.settings(), view.progress()).run();
       }
-      renewalInfoNanos = System.nanoTime() + RENEWAL_INFO_INTERVAL.toNanos();
-    } else if (view.due().isAfter(view.now())) {
+      // Attempts for a refused name must not prevent the question about the present certificate.
+      if (!store
+          .needs(view.settings(), view.state(), needs.now())
+          .newest()
+          .equals(needs.newest())) {
+        renewalInfoNanos = System.nanoTime() + RENEWAL_INFO_INTERVAL.toNanos();
+      }
+    } else if (!needs.isDue()) {
       StoredAcmeState next =
-          AcmeStore.idle(view.settings()).toBuilder().setRequested(isRenewalAdvised(view)).build();
+          AcmeAttempt.withoutFailure(view.state().toBuilder())
+              .clearRefusals()
+              .putAllRefusals(needs.refusals())
+              .setRequested(view.state().getRequested() || isRenewalAdvised(view))
+              .build();
       if (!next.equals(view.state())) {
         var _ = store.write(view.progress(), next, List.of());
       }
@@ -141,14 +120,21 @@ public final class AcmeOrders {
 
   /** Asks now and then whether the authority wants an early renewal, as before a revocation. */
   private boolean isRenewalAdvised(View view) {
-    if (System.nanoTime() - renewalInfoNanos < 0) {
+    Instant now = view.needs().now();
+    Optional<Issued> newest =
+        store.readableCertificates(view.settings(), now).stream()
+            .findFirst()
+            .filter(
+                each -> each.schedule().directory().equals(view.settings().directory().toString()));
+    if (newest.isEmpty()
+        || view.settings().names().isEmpty()
+        || System.nanoTime() - renewalInfoNanos < 0) {
       return false;
     }
     renewalInfoNanos = System.nanoTime() + RENEWAL_INFO_INTERVAL.toNanos();
     try (AcmeClient client = client(view)) {
-      Optional<Instant> start =
-          client.renewalWindowStart(view.certificate().orElseThrow().chain().getFirst());
-      return start.filter(view.now()::isAfter).isPresent();
+      Optional<Instant> start = client.renewalWindowStart(newest.get().chain().getFirst());
+      return start.filter(now::isAfter).isPresent();
     } catch (AcmeException | RuntimeException e) {
       LOG.warn("ACME renewal information unavailable error=\"{}\"", AcmeAttempt.describe(e));
       return false;
@@ -166,13 +152,16 @@ public final class AcmeOrders {
     names.publish();
     for (Optional<View> view = view(); view.isPresent(); view = view()) {
       StoredAcmeState state = view.get().state();
-      StoredAcmeState next =
+      StoredAcmeState.Builder next =
           state.toBuilder()
               .setRequested(state.getRequested() || !onlyIfNeeded)
-              .clearNextAttemptMillis()
-              .build();
-      if (view.get().isOrdering()
-          || store.write(view.get().progress(), next, List.of()).isPresent()) {
+              .clearNextAttemptMillis();
+      state
+          .getRefusalsMap()
+          .forEach((name, refusal) ->
+              next.putRefusals(name, refusal.toBuilder().clearNextAttemptMillis().build()));
+      if (view.get().needs().isOrdering()
+          || store.write(view.get().progress(), next.build(), List.of()).isPresent()) {
         return true;
       }
     }
@@ -185,31 +174,53 @@ public final class AcmeOrders {
         .map(view ->
             AcmeInfo.newBuilder()
                 .setDirectory(view.settings().directory().toString())
-                .setOrdering(view.isOrdering())
-                .setError(view.state().getError())
-                .setNextAttemptMillis(view.nextAttempt().toEpochMilli())
+                .setOrdering(view.needs().isOrdering())
+                .setError(
+                    view.state().getError().isEmpty()
+                        ? view.needs().describeRefusals()
+                        : view.state().getError())
+                .setNextAttemptMillis(
+                    view.needs().nextAttempt().map(Instant::toEpochMilli).orElse(0L))
                 .build());
   }
 
-  /** Adds a problem if the last attempt has failed. */
+  /** Adds a problem if the last attempt has failed, and one if the authority refuses names. */
   public void check(Findings findings) {
-    view()
-        .filter(view -> !view.state().getError().isEmpty())
-        .map(AcmeOrders::problem)
-        .ifPresent(findings::add);
+    view().map(View::needs).ifPresent(needs -> check(needs, findings));
   }
 
-  private static HealthProblem problem(View view) {
+  private static void check(CertificateNeeds needs, Findings findings) {
     boolean hasValid =
-        view.certificate()
-            .filter(each -> each.schedule().notAfter().isAfter(view.now()))
-            .isPresent();
-    return HealthProblem.ofCluster(
-        Kind.CERTIFICATE,
-        hasValid ? Severity.WARNING : Severity.CRITICAL,
-        "The order of the certificate from " + view.settings().directory().getHost() + " fails",
-        view.state().getError(),
-        "check that each name leads to port 80 of a node, and that the nodes reach"
-            + " the authority; then run \"mailraft certificate renew\", or wait for the next attempt");
+        needs.newest().filter(each -> each.notAfter().isAfter(needs.now())).isPresent();
+    Severity severity = hasValid ? Severity.WARNING : Severity.CRITICAL;
+    String text =
+        "The order of the certificate from " + needs.settings().directory().getHost() + " fails";
+    String again = "; then run \"mailraft certificate renew\", or wait for the next attempt";
+    String error = needs.state().getError();
+    String refusals = needs.describeRefusals();
+    if (!refusals.isEmpty()) {
+      int others = needs.refusals().size() - 1;
+      findings.add(
+          HealthProblem.ofCluster(
+              Kind.CERTIFICATE,
+              severity,
+              text
+                  + " for "
+                  + needs.refusals().firstKey()
+                  + (others > 0 ? " and " + others + " more" : ""),
+              refusals,
+              "let each name lead to port 80 of a node, or remove it from acme.names and from the"
+                  + " settings of the listeners"
+                  + again));
+    }
+    if (!error.isEmpty() && !error.equals(refusals)) {
+      findings.add(
+          HealthProblem.ofCluster(
+              Kind.CERTIFICATE,
+              severity,
+              text,
+              error,
+              "check that the nodes reach the authority" + again));
+    }
   }
 }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.StoredAcmeKey;
-import io.mailraft.api.secrets.StoredAcmeKeyOrBuilder;
 import io.mailraft.api.secrets.StoredAcmeState;
 import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.queue.control.Namespace;
@@ -22,7 +21,6 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.PrivateKey;
 import java.security.Provider;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -31,10 +29,13 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Keys, certificate and progress of ACME in the key-value store. Thread-safe. */
 final class AcmeStore {
@@ -46,6 +47,11 @@ final class AcmeStore {
 
   /** Entry with the key and the chain that listeners use. */
   static final String CERTIFICATE = "certificate";
+
+  /** Beginning of the entries of replaced certificates that have a name which newer ones lack. */
+  private static final String FORMER = "certificate-";
+
+  private static final int FORMER_MAX = 200;
 
   private static final Namespace<StoredAcmeKey> KEYS = SealedEntries.ACME_KEY.namespace();
   private static final Namespace<StoredAcmeState> STATE =
@@ -59,11 +65,11 @@ final class AcmeStore {
 
   private final KeyValueStore entries;
   private final SecretStore secrets;
-  private volatile Optional<Issued> cached = Optional.empty();
+  private volatile List<Issued> cached = List.of();
 
-  /** Stored certificate, with the revision of its entry. */
+  /** Stored certificate, with its entry. */
   record Issued(
-      long revision, PrivateKey key, List<X509Certificate> chain, RenewalSchedule schedule) {}
+      Row<StoredAcmeKey> row, KeyPair key, List<X509Certificate> chain, RenewalSchedule schedule) {}
 
   /** The state, with the revision of its entry; 0 if there is none yet. */
   record Progress(long revision, StoredAcmeState state) {}
@@ -76,7 +82,7 @@ final class AcmeStore {
   /** Returns the state without a request, an order or a failure. */
   static StoredAcmeState idle(AcmeSettings settings) {
     return StoredAcmeState.newBuilder()
-        .setSettings(settings.directory() + " " + settings.names() + settings.email().orElse(""))
+        .setSettings(settings.directory() + " " + settings.email().orElse(""))
         .build();
   }
 
@@ -98,6 +104,25 @@ final class AcmeStore {
     } catch (UnreadableEntryException _) {
       return Optional.empty();
     }
+  }
+
+  /** Returns the usable certificates; none if this node cannot decrypt them. */
+  List<Issued> readableCertificates(AcmeSettings settings, Instant now) {
+    try {
+      return certificates(settings.names(), now);
+    } catch (IOException _) {
+      // AcmeFollower reports this. A new key is stored only if all nodes have the same secrets key.
+      return List.of();
+    }
+  }
+
+  /** Returns what the stored certificates lack. */
+  CertificateNeeds needs(AcmeSettings settings, StoredAcmeState state, Instant now) {
+    return new CertificateNeeds(
+        settings,
+        readableCertificates(settings, now).stream().map(Issued::schedule).toList(),
+        state,
+        now);
   }
 
   /** Returns the key authorizations of the open order, by token. */
@@ -185,37 +210,91 @@ final class AcmeStore {
   }
 
   /**
-   * Returns the newest certificate; empty if there is none yet.
+   * Returns the certificates, beginning with the newest. An older one counts only while it is
+   * usable, and has a wanted name that no newer one has.
    *
-   * @throws IOException if this node cannot decrypt its key
+   * @throws IOException if this node cannot decrypt a key
    */
-  Optional<Issued> certificate() throws IOException {
-    Optional<Row<StoredAcmeKey>> row = entries.get(KEYS, CERTIFICATE);
-    Optional<Issued> known = cached;
-    if (!row.map(Row::revision).equals(known.map(Issued::revision))) {
-      known = row.isEmpty() ? Optional.empty() : Optional.of(read(row.get()));
-      cached = known;
+  List<Issued> certificates(Collection<String> wanted, Instant now) throws IOException {
+    Optional<Row<StoredAcmeKey>> newest = entries.get(KEYS, CERTIFICATE);
+    if (newest.isEmpty()) {
+      return List.of();
     }
-    return known;
+    List<Issued> all = new ArrayList<>(List.of(cachedOrRead(newest.get())));
+    for (Row<StoredAcmeKey> row : formerEntries().reversed()) {
+      all.add(cachedOrRead(row));
+    }
+    cached = List.copyOf(all);
+    List<Issued> needed =
+        needed(all.subList(1, all.size()), all.getFirst().schedule().names(), wanted, now);
+    return Stream.concat(Stream.of(all.getFirst()), needed.stream()).toList();
   }
 
-  private Issued read(Row<StoredAcmeKey> row) throws IOException {
+  private List<Row<StoredAcmeKey>> formerEntries() {
+    return entries.list(KEYS, FORMER, "", FORMER_MAX);
+  }
+
+  private static List<Issued> needed(
+      List<Issued> older, Collection<String> newest, Collection<String> wanted, Instant now) {
+    Set<String> missing = new HashSet<>(wanted);
+    newest.forEach(missing::remove);
+    List<Issued> needed = new ArrayList<>();
+    for (Issued each : older) {
+      if (each.schedule().isUsable(now) && missing.removeAll(each.schedule().names())) {
+        needed.add(each);
+      }
+    }
+    return needed;
+  }
+
+  /**
+   * Returns the changes that store a new certificate. Older ones stay for the wanted names that it
+   * lacks.
+   *
+   * @param present result of {@link #certificates}
+   */
+  List<EntryChange> replacement(
+      KeyPair key, StoredAcmeKey.Builder fields, List<Issued> present, Collection<String> wanted)
+      throws SecretsUnavailableException {
+    Instant now = Instant.ofEpochMilli(fields.getIssuedMillis());
+    List<EntryChange> changes = new ArrayList<>(List.of(put(CERTIFICATE, key, fields)));
+    Set<String> kept = new HashSet<>();
+    for (Issued each : needed(present, fields.getNamesList(), wanted, now)) {
+      kept.add(each.row().key());
+      if (each.row().key().equals(CERTIFICATE)) {
+        StoredAcmeKey former = each.row().value();
+        String entry = FORMER + former.getIssuedMillis();
+        kept.add(entry);
+        changes.add(put(entry, each.key(), former.toBuilder()));
+      }
+    }
+    formerEntries().stream()
+        .filter(row -> !kept.contains(row.key()))
+        .forEach(row -> changes.add(row.deletion()));
+    return changes;
+  }
+
+  private Issued cachedOrRead(Row<StoredAcmeKey> row) throws IOException {
+    for (Issued known : cached) {
+      if (known.row().key().equals(row.key()) && known.row().revision() == row.revision()) {
+        return known;
+      }
+    }
     try {
       StoredAcmeKey stored = row.value();
-      PrivateKey key = open(CERTIFICATE, stored).getPrivate();
+      KeyPair key = open(row.key(), stored);
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
       List<X509Certificate> chain = new ArrayList<>();
       for (ByteString encoded : stored.getChainList()) {
         chain.add((X509Certificate) factory.generateCertificate(encoded.newInput()));
       }
-      return new Issued(
-          row.revision(), key, List.copyOf(chain), schedule(stored, chain.getFirst()));
+      return new Issued(row, key, List.copyOf(chain), schedule(stored, chain.getFirst()));
     } catch (GeneralSecurityException | UnreadableEntryException e) {
       throw new IOException("the stored ACME certificate is damaged", e);
     }
   }
 
-  static RenewalSchedule schedule(StoredAcmeKeyOrBuilder stored, X509Certificate certificate) {
+  private static RenewalSchedule schedule(StoredAcmeKey stored, X509Certificate certificate) {
     return new RenewalSchedule(
         Set.copyOf(stored.getNamesList()),
         stored.getDirectory(),

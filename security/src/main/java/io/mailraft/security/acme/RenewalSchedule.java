@@ -4,7 +4,6 @@ import com.google.common.collect.Comparators;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 
@@ -46,16 +45,14 @@ record RenewalSchedule(
         : Comparators.max(usual, issued.plus(lifetime().dividedBy(10)));
   }
 
-  /**
-   * Returns whether a certificate without the names that have failed is better than this one. A
-   * name that this one has is given up only in the last thirtieth of its lifetime.
-   *
-   * @param isNeeded whether this certificate would be replaced if the failed names were not wanted
-   */
-  boolean allowsOmission(Collection<String> failed, boolean isNeeded, Instant now) {
-    return Collections.disjoint(names, failed)
-        ? isNeeded
-        : now.isAfter(notAfter.minus(lifetime().dividedBy(30)));
+  /** Returns whether the last thirtieth of the lifetime has begun. */
+  boolean isEnding(Instant now) {
+    return now.isAfter(notAfter.minus(lifetime().dividedBy(30)));
+  }
+
+  /** Returns whether clients accept the certificate, also if their clocks are a little ahead. */
+  boolean isUsable(Instant now) {
+    return now.isBefore(notAfter.minus(lifetime().dividedBy(1000)));
   }
 
   /**

@@ -4,7 +4,6 @@ import com.google.common.base.Suppliers;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import io.mailraft.config.node.ListenerCertificate;
-import io.mailraft.delivery.tls.CertificateNames;
 import io.mailraft.queue.raft.auth.Signatures;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.health.Expiry;
@@ -18,14 +17,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
-import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
@@ -42,7 +40,6 @@ public final class TlsIdentity {
   /** Only clients without session tickets need the cache. They choose the size of their entries. */
   private static final int CACHED_SESSIONS_MAX = 50;
 
-  private static final char[] NO_PASSWORD = {};
   private static final byte[] TEST_DATA = "proof".getBytes(StandardCharsets.US_ASCII);
 
   private final ListenerCertificate source;
@@ -50,10 +47,9 @@ public final class TlsIdentity {
   private volatile Optional<Loaded> loaded = Optional.empty();
   private volatile Optional<String> reloadFailure = Optional.empty();
 
-  private record Loaded(
-      TlsKeyPair pair, List<String> names, SSLContext context, Supplier<SslContext> legacy) {
-    boolean hasName(String host) {
-      return names.stream().anyMatch(name -> CertificateNames.matches(name, host));
+  private record Loaded(ServerKeys keys, SSLContext context, Supplier<SslContext> legacy) {
+    TlsKeyPair pair() {
+      return keys.usual();
     }
   }
 
@@ -85,7 +81,7 @@ public final class TlsIdentity {
             Suppliers.memoize(() -> {
               try {
                 return load(selfSigned.get());
-              } catch (IOException | GeneralSecurityException e) {
+              } catch (GeneralSecurityException e) {
                 throw new IllegalStateException("a self-signed certificate is unusable", e);
               }
             }));
@@ -107,18 +103,13 @@ public final class TlsIdentity {
   }
 
   /**
-   * Uses another certificate for new handshakes.
+   * Uses other certificates for new handshakes.
    *
-   * @param chain begins with the certificate of the key
-   * @throws GeneralSecurityException if the certificate is for another key
+   * @param usual for clients that send no server name, or one that no certificate has
+   * @param byName a client gets the first of these that has its server name
    */
-  public void replace(PrivateKey key, List<X509Certificate> chain)
-      throws IOException, GeneralSecurityException {
-    try {
-      loaded = Optional.of(load(TlsKeyPair.of(key, chain)));
-    } catch (IllegalArgumentException e) {
-      throw new GeneralSecurityException(e.getMessage(), e);
-    }
+  public void replace(TlsKeyPair usual, List<TlsKeyPair> byName) throws GeneralSecurityException {
+    loaded = Optional.of(load(new ServerKeys(usual, byName)));
   }
 
   private Loaded current() {
@@ -130,14 +121,14 @@ public final class TlsIdentity {
     return source;
   }
 
-  /** Returns the certificate of new handshakes. */
-  public X509Certificate certificate() {
-    return current().pair().certificateChain().getFirst();
+  /** Returns the certificates of new handshakes, beginning with that for any server name. */
+  public List<X509Certificate> certificates() {
+    return current().keys().certificates();
   }
 
   /** Returns whether a client that expects a host name, in lower case, finds it. */
   boolean hasName(String host) {
-    return current().hasName(host);
+    return current().keys().hasName(host);
   }
 
   /** Returns whether the certificate is self-signed, because ACME has not issued one yet. */
@@ -186,7 +177,7 @@ public final class TlsIdentity {
 
   /** Returns the provider for Armeria, which calls it at each handshake. */
   public TlsProvider provider() {
-    return _ -> current().pair();
+    return serverName -> current().keys().select(serverName);
   }
 
   /** Returns the negotiated version and cipher in the form that envelopes store. */
@@ -231,24 +222,15 @@ public final class TlsIdentity {
     }
   }
 
-  private static Loaded load(TlsKeyPair pair) throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, NO_PASSWORD);
-    store.setKeyEntry(
-        "own",
-        pair.privateKey(),
-        NO_PASSWORD,
-        pair.certificateChain().toArray(X509Certificate[]::new));
-    KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(store, NO_PASSWORD);
+  private static Loaded load(TlsKeyPair pair) throws GeneralSecurityException {
+    return load(new ServerKeys(pair, List.of(pair)));
+  }
+
+  private static Loaded load(ServerKeys keys) throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), null, null);
+    context.init(new KeyManager[] {keys}, null, null);
     context.getServerSessionContext().setSessionCacheSize(CACHED_SESSIONS_MAX);
-    return new Loaded(
-        pair,
-        CertificateNames.of(pair.certificateChain().getFirst()),
-        context,
-        Suppliers.memoize(() -> legacyContext(pair)));
+    return new Loaded(keys, context, Suppliers.memoize(() -> legacyContext(keys.usual())));
   }
 
   private static IOException wrongKey(ListenerCertificate.Files files) {

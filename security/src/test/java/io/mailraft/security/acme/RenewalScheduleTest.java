@@ -46,12 +46,9 @@ class RenewalScheduleTest {
   }
 
   @Test
-  void a_name_of_the_certificate_is_given_up_only_shortly_before_the_expiry() {
-    RenewalSchedule schedule = schedule(90, 0);
-    assertThat(schedule.allowsOmission(List.of("a.example.com"), true, day(86))).isFalse();
-    assertThat(schedule.allowsOmission(List.of("a.example.com"), true, day(88))).isTrue();
-    assertThat(schedule.allowsOmission(List.of("new.example.com"), true, day(60))).isTrue();
-    assertThat(schedule.allowsOmission(List.of("new.example.com"), false, day(1))).isFalse();
+  void a_certificate_is_ending_only_shortly_before_the_expiry() {
+    assertThat(schedule(90, 0).isEnding(day(86))).isFalse();
+    assertThat(schedule(90, 0).isEnding(day(88))).isTrue();
   }
 
   @Test

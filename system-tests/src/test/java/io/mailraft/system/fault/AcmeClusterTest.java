@@ -71,6 +71,7 @@ class AcmeClusterTest {
       pebble = authority;
       cluster = nodes;
       pebble.dns().address(NAME, "127.0.0.1");
+      cluster.nodes().forEach(node -> pebble.dns().address(node.id() + ".example", "127.0.0.1"));
       start();
       String certificate = awaitNewCertificate("");
       assertThat(answered).containsExactlyInAnyOrder("n1", "n2", "n3");
@@ -87,13 +88,21 @@ class AcmeClusterTest {
 
       NodeProcess survivor = cluster.nodes().getFirst();
       assertThat(CommandResult.expect(0, survivor, "certificate", "renew"))
-          .contains(NAME, "Pebble Intermediate CA", "consoleListener", "was kept");
+          .contains(NAME, "Pebble Intermediate CA", "consoleListener", "was kept")
+          .as("also the names of the nodes that were down during an order")
+          .contains("n1.example", "n2.example", "n3.example");
       CommandResult.expect(0, survivor, "node", "rotate-keys");
+
+      CommandResult.expect(0, survivor, "node", "remove", "n3", "--force");
+      assertThat(CommandResult.expect(0, survivor, "certificate", "renew")).contains("n3.example");
+      assertThat(CommandResult.expect(0, survivor, "certificate", "renew", "--force"))
+          .contains("n2.example")
+          .doesNotContain("n3.example");
+      String last = served(survivor);
       for (NodeProcess node : cluster.nodes()) {
         node.kill();
       }
       survivor.start();
-      String last = certificate;
       Await.until(
           TIMEOUT, "the certificate without a majority", () -> served(survivor).equals(last));
     } finally {
