@@ -2,18 +2,14 @@ package io.mailraft.security.acme;
 
 import static java.util.function.Predicate.not;
 
-import com.google.common.base.CharMatcher;
-import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.secrets.StoredAcmeKey;
 import io.mailraft.api.secrets.StoredAcmeOrder;
-import io.mailraft.api.secrets.StoredAcmeRefusal;
 import io.mailraft.api.secrets.StoredAcmeState;
 import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.security.acme.AcmeStore.Issued;
 import io.mailraft.security.acme.AcmeStore.Progress;
 import io.mailraft.security.acme.OrderRequests.InvalidOrderException;
@@ -21,13 +17,11 @@ import io.mailraft.security.acme.RefusedOrderException.Step;
 import io.mailraft.security.secrets.SecretsUnavailableException;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -61,11 +55,6 @@ final class AcmeAttempt {
   /** Age from which an order is not continued, because it is stuck or its result is old. */
   private static final Duration ORDER_AGE_MAX = Duration.ofDays(1);
 
-  private static final Duration RETRY_AFTER_MAX = Duration.ofDays(2);
-
-  /** Names that fail for long are tried at multiples of this time, so that they share an order. */
-  private static final Duration RETRY_GRID = Duration.ofMinutes(30);
-
   /** Let's Encrypt allows 300 orders in three hours, and does not count refused ones. */
   private static final int ORDER_TRIALS_MAX = 40;
 
@@ -74,9 +63,6 @@ final class AcmeAttempt {
 
   /** Failed attempts after which an internal error of the authority is blamed on names. */
   private static final int TRANSIENT_FAILURES = 2;
-
-  private static final int ERROR_CHARS_MAX = 1000;
-  private static final int NAME_ERROR_BYTES_MAX = 600;
 
   private final ClusterControl cluster;
   private final AcmeStore store;
@@ -138,12 +124,13 @@ final class AcmeAttempt {
       LOG.debug("cause of the failed ACME attempt", e);
       boolean isOver = client.wasRefused() || e instanceof InvalidOrderException;
       save(
-          failed(
-              isOver ? state().clearOrder() : state(),
-              describe(e),
-              e instanceof RefusedOrderException refusal
-                  ? refusal.retryAfter()
-                  : client.retryAfter()));
+          failures()
+              .failed(
+                  isOver ? state().clearOrder() : state(),
+                  describe(e),
+                  e instanceof RefusedOrderException refusal
+                      ? refusal.retryAfter()
+                      : client.retryAfter()));
     }
   }
 
@@ -182,8 +169,8 @@ final class AcmeAttempt {
     CertificateNeeds left = needs();
     save(
         left.isDue()
-            ? failed(state().clearOrder(), left.describeRefusals(), Optional.empty())
-            : withoutFailure(state()));
+            ? failures().failed(state().clearOrder(), left.describeRefusals(), Optional.empty())
+            : AcmeFailures.withoutFailure(state()));
   }
 
   /** Returns whether the stored order is recent, and lacks only refused names. */
@@ -225,7 +212,7 @@ final class AcmeAttempt {
     StoredAcmeState.Builder next = state();
     List<String> named = names.stream().filter(refusal.reasons()::containsKey).toList();
     if (!named.isEmpty()) {
-      named.forEach(name -> addRefusal(next, name, refusal));
+      named.forEach(name -> failures().addRefusal(next, name, refusal));
       save(next);
       return names.stream().filter(not(named::contains)).toList();
     }
@@ -238,12 +225,8 @@ final class AcmeAttempt {
       return List.of();
     }
     StoredAcmeState.Builder searched = state();
-    search.refused().forEach((name, cause) -> addRefusal(searched, name, cause));
-    for (String name : search.undecided()) {
-      int failures = needs().refusal(name).getFailures();
-      String error = "in an order with other names: " + refusal.getMessage();
-      addRefusal(searched, name, failures, error, Optional.empty());
-    }
+    search.refused().forEach((name, cause) -> failures().addRefusal(searched, name, cause));
+    search.undecided().forEach(name -> failures().addUndecided(searched, name, refusal));
     save(searched);
     return search.accepted();
   }
@@ -409,7 +392,7 @@ final class AcmeAttempt {
     List<EntryChange> keys =
         new ArrayList<>(store.replacement(key, stored, present, settings.names()));
     keys.add(store.deletion(AcmeStore.ORDER));
-    StoredAcmeState.Builder next = withoutFailure(state()).clearRequested();
+    StoredAcmeState.Builder next = AcmeFailures.withoutFailure(state()).clearRequested();
     names.forEach(next::removeRefusals);
     save(next, keys.toArray(EntryChange[]::new));
     orderKey = Optional.empty();
@@ -432,84 +415,12 @@ final class AcmeAttempt {
     }
   }
 
-  /** Removes the order, and the failure of the whole attempt. */
-  static StoredAcmeState.Builder withoutFailure(StoredAcmeState.Builder state) {
-    return state
-        .clearOrder()
-        .clearFailures()
-        .clearError()
-        .clearFailedMillis()
-        .clearFailedNames()
-        .clearNextAttemptMillis();
-  }
-
-  /** Adds a failure of the whole attempt to a state, and logs it. */
-  private StoredAcmeState.Builder failed(
-      StoredAcmeState.Builder state, String error, Optional<Instant> retryAfter) {
-    int failures = state.getFailures() + 1;
-    Instant next = notBefore(now().plus(retryDelay(failures)), retryAfter);
-    String text = shortened(error, ERROR_CHARS_MAX);
-    LOG.warn("ACME attempt failed count={} next={} error=\"{}\"", failures, next, text);
-    return state
-        .setFailures(failures)
-        .setError(text)
-        .setFailedMillis(now().toEpochMilli())
-        .clearFailedNames()
-        .addAllFailedNames(settings.names())
-        .setNextAttemptMillis(next.toEpochMilli());
-  }
-
-  private void addRefusal(StoredAcmeState.Builder state, String name, RefusedOrderException cause) {
-    int failures = needs().refusal(name).getFailures() + 1;
-    addRefusal(state, name, failures, cause.reason(name), cause.retryAfter());
-  }
-
-  private void addRefusal(
-      StoredAcmeState.Builder state,
-      String name,
-      int failures,
-      String error,
-      Optional<Instant> retryAfter) {
-    Duration delay = retryDelay(Math.max(1, failures));
-    Instant usual = now().plus(delay);
-    if (delay.compareTo(RETRY_GRID.multipliedBy(2)) >= 0) {
-      usual =
-          usual
-              .truncatedTo(ChronoUnit.SECONDS)
-              .minusSeconds(usual.getEpochSecond() % RETRY_GRID.toSeconds());
-    }
-    Instant next = notBefore(usual, retryAfter);
-    // A character can take three bytes.
-    String text = shortened(error, NAME_ERROR_BYTES_MAX);
-    if (text.getBytes(StandardCharsets.UTF_8).length > NAME_ERROR_BYTES_MAX) {
-      text = shortened(error, NAME_ERROR_BYTES_MAX / 3);
-    }
-    LOG.warn("ACME name refused name={} count={} next={} error=\"{}\"", name, failures, next, text);
-    state.putRefusals(
-        name,
-        StoredAcmeRefusal.newBuilder()
-            .setFailures(failures)
-            .setError(text)
-            .setFailedMillis(now().toEpochMilli())
-            .setNextAttemptMillis(next.toEpochMilli())
-            .build());
-  }
-
-  private Duration retryDelay(int failures) {
-    return RenewalSchedule.retryDelay(failures, needs().newest());
-  }
-
-  private Instant notBefore(Instant usual, Optional<Instant> retryAfter) {
-    return Comparators.max(
-        usual, Comparators.min(retryAfter.orElse(usual), now().plus(RETRY_AFTER_MAX)));
+  private AcmeFailures failures() {
+    return new AcmeFailures(needs());
   }
 
   private CertificateNeeds needs() {
     return store.needs(settings, progress.state(), now());
-  }
-
-  private static String shortened(String error, int charsMax) {
-    return CharMatcher.javaIsoControl().replaceFrom(StoredTexts.shortened(error, charsMax), ' ');
   }
 
   /** Returns the reason of the authority or of the network, which acme4j can wrap twice. */

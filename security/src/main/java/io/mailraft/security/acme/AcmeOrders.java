@@ -103,7 +103,7 @@ public final class AcmeOrders {
       }
     } else if (!needs.isDue()) {
       StoredAcmeState next =
-          AcmeAttempt.withoutFailure(view.state().toBuilder())
+          AcmeFailures.withoutFailure(view.state().toBuilder())
               .clearRefusals()
               .putAllRefusals(needs.refusals())
               .setRequested(view.state().getRequested() || isRenewalAdvised(view))

@@ -268,7 +268,7 @@ final class OrderRequests {
     }
   }
 
-  /** Pauses between the requests for one result. ACME has no notifications (RFC 8555 7.5.1). */
+  /** Pauses between the requests for one result. */
   private final class Polling {
     private final long startNanos = System.nanoTime();
     private final Instant start = clock.instant();
@@ -289,7 +289,8 @@ final class OrderRequests {
               .getRetryAfter()
               .map(time -> Duration.between(clock.instant(), time))
               .orElse(pause);
-      Thread.sleep(Comparators.max(pause, Comparators.min(asked, AcmeClient.TIMEOUT)));
+      Duration wait = Comparators.max(pause, Comparators.min(asked, AcmeClient.TIMEOUT));
+      Thread.sleep(wait); // ACME has no notifications (RFC 8555 7.5.1).
       pause = Comparators.min(pause.plus(POLL_MIN), POLL_MAX);
       checkResponsible.run();
     }

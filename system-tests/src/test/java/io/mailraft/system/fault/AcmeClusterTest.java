@@ -91,14 +91,19 @@ class AcmeClusterTest {
           .contains(NAME, "Pebble Intermediate CA", "consoleListener", "was kept")
           .as("also the names of the nodes that were down during an order")
           .contains("n1.example", "n2.example", "n3.example");
-      CommandResult.expect(0, survivor, "node", "rotate-keys");
 
+      NodeProcess removed = cluster.node("n3");
+      balanced.remove(removed);
+      removed.kill();
+      cluster.awaitLeader("control", TIMEOUT);
       CommandResult.expect(0, survivor, "node", "remove", "n3", "--force");
+      cluster.removeMember(removed);
       assertThat(CommandResult.expect(0, survivor, "certificate", "renew")).contains("n3.example");
       assertThat(CommandResult.expect(0, survivor, "certificate", "renew", "--force"))
           .contains("n2.example")
           .doesNotContain("n3.example");
       String last = served(survivor);
+      CommandResult.expect(0, survivor, "node", "rotate-keys");
       for (NodeProcess node : cluster.nodes()) {
         node.kill();
       }
