@@ -47,7 +47,13 @@ final class SecretService extends SecretsGrpc.SecretsImplBase {
             throw new IllegalArgumentException(
                 "the secret has " + bytes + " bytes; allowed are 1 to " + SecretStore.BYTES_MAX);
           }
-          secrets.set(name, request.getValue().toByteArray());
+          if (!request.getCreate()) {
+            secrets.set(name, request.getValue().toByteArray());
+          } else if (!secrets.create(name, request.getValue().toByteArray())) {
+            throw error(
+                Status.ALREADY_EXISTS,
+                "the secret " + name + " exists already; choose another name");
+          }
           LOG.info("secret set name={}", name);
           return SetSecretResponse.getDefaultInstance();
         });

@@ -345,9 +345,11 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
             .setFormat("standard")
             .setCreatedMillis(clock.millis());
     settings.accept(webhook);
-    String key = freeSlot(accountId);
-    seal(webhook, key, new Secrets(secret, authorization));
-    write(key, webhook.build(), 0);
+    commit(() -> {
+      String key = freeSlot(accountId);
+      seal(webhook, key, new Secrets(secret, authorization));
+      return checked(key, webhook.build(), 0);
+    });
     return webhook.getId();
   }
 
@@ -388,7 +390,14 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
       Consumer<StoredAccountWebhook.Builder> settings,
       Optional<String> authorization)
       throws AccountException, QueueException, SecretsUnavailableException {
-    Endpoint before = stored(accountId, id);
+    commit(() -> changed(stored(accountId, id), settings, authorization));
+  }
+
+  private EntryChange changed(
+      Endpoint before,
+      Consumer<StoredAccountWebhook.Builder> settings,
+      Optional<String> authorization)
+      throws AccountException, SecretsUnavailableException {
     StoredAccountWebhook.Builder webhook = before.stored().toBuilder();
     settings.accept(webhook);
     // Otherwise another key of the account could send the stored login to a server of its choice.
@@ -405,11 +414,11 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
         throw new SecretsUnavailableException(String.valueOf(e.getMessage()), e);
       }
     }
-    write(before.key(), webhook.build(), before.revision());
+    return checked(before.key(), webhook.build(), before.revision());
   }
 
-  private void write(String key, StoredAccountWebhook webhook, long revision)
-      throws AccountException, QueueException {
+  private EntryChange checked(String key, StoredAccountWebhook webhook, long revision)
+      throws AccountException {
     Format format = format(webhook.getFormat());
     if (format != Format.STANDARD && webhook.getHeaderFieldsCount() > 0) {
       throw new AccountException(
@@ -426,26 +435,37 @@ public final class AccountWebhooks implements KeyValueTable.Listener, KeyCreatio
               + WebhookReader.HEADER_FIELDS_MAX
               + " different header fields");
     }
-    write(
-        NAMESPACE.put(key, webhook, revision).toBuilder()
-            .setMailgunOrSesWebhook(format == Format.MAILGUN || format == Format.SES)
-            .build());
+    return NAMESPACE.put(key, webhook, revision).toBuilder()
+        .setMailgunOrSesWebhook(format == Format.MAILGUN || format == Format.SES)
+        .build();
   }
 
-  private void write(EntryChange change) throws QueueException {
-    if (!entries.write(List.of(change))) {
-      throw new QueueException(
-          QueueException.Reason.BUSY,
-          "another request has changed the webhooks of the account; try again");
+  /** Computation of a write from the stored endpoints. */
+  @FunctionalInterface
+  private interface Write {
+    EntryChange compute() throws AccountException, SecretsUnavailableException;
+  }
+
+  /** Like {@link KeyValueStore#commit}, which can pass only one kind of refusal. */
+  private void commit(Write write)
+      throws AccountException, QueueException, SecretsUnavailableException {
+    try {
+      entries.<Exception>commit(() -> List.of(write.compute()));
+    } catch (AccountException | QueueException | SecretsUnavailableException | RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new AssertionError("undeclared exception", e);
     }
-    changed.add(change.getKey());
     refresh();
   }
 
   /** Removes an endpoint of an account. */
   void remove(String accountId, String id) throws AccountException, QueueException {
-    Endpoint endpoint = stored(accountId, id);
-    write(NAMESPACE.delete(endpoint.key(), endpoint.revision()));
+    entries.<AccountException>commit(() -> {
+      Endpoint endpoint = stored(accountId, id);
+      return List.of(NAMESPACE.delete(endpoint.key(), endpoint.revision()));
+    });
+    refresh();
   }
 
   @Override

@@ -106,7 +106,7 @@ public final class DomainCommand extends AdminCommand {
   @Command(
       name = "add",
       description = {
-        "Adds a domain with a DKIM key, and prints all DNS records that it needs. It can be repeated.",
+        "Adds a domain with a DKIM key, and prints all DNS records that it needs. It can be repeated, and never removes an owner.",
         "Example: mailraft domain add shop.example --account shop"
       })
   int add(@Mixin Target domain, @Mixin Settings settings, @Mixin ReasonOption reason)

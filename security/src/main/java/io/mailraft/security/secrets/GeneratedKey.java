@@ -63,7 +63,7 @@ public final class GeneratedKey {
       if (stored.isEmpty() && create) {
         byte[] created = new byte[KEY_BYTES];
         new SecureRandom().nextBytes(created);
-        secrets.create(name, created);
+        var _ = secrets.create(name, created); // Another node can have been faster.
         stored = secrets.get(name);
       }
       key = stored;

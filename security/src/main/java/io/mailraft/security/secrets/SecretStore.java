@@ -80,12 +80,11 @@ public final class SecretStore implements SecretReader {
     }
   }
 
-  /** Creates a secret, unless there is one with this name. */
-  public void create(String name, byte[] secret) throws SecretsUnavailableException {
+  /** Creates a secret. Returns false if there is one with this name. */
+  public boolean create(String name, byte[] secret) throws SecretsUnavailableException {
     try {
       SealedSecret sealed = seal(SealedEntries.SECRET, name, secret);
-      // Not written if another node has created the secret at the same time.
-      var _ = entries.write(List.of(NAMESPACE.put(name, sealed, 0)));
+      return entries.write(List.of(NAMESPACE.put(name, sealed, 0)));
     } catch (QueueException e) {
       throw new SecretsUnavailableException("secret not stored: " + e.getMessage(), e);
     }

@@ -218,6 +218,12 @@ class DkimTest {
     assertThat(run(0, "domain", "add", "gateway.example", "--account", "gateway"))
         .containsPattern("gateway.example +active +gateway")
         .contains("gateway.example: plain.");
+    assertThat(run(1, "domain", "set", "bank.example", "--account", "bank,plain"))
+        .contains("bank.example belongs to bank", "--share");
+    assertThat(run(0, "domain", "set", "bank.example", "--add-account", "plain", "--share"))
+        .containsPattern("bank.example +active +bank, plain ");
+    assertThat(run(0, "domain", "set", "bank.example", "--account", "bank"))
+        .containsPattern("bank.example +active +bank ");
   }
 
   @Test

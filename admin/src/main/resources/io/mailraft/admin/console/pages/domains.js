@@ -4,7 +4,7 @@ import { paths, post, put, remove } from "../api.js";
 import { useCall } from "../live.js";
 import { useStatistics } from "../report.js";
 import { link, open } from "../router.js";
-import { Choice, CopyButton, DialogButton, Empty, Field, Notices, Problem, Result, State, Table, Text, Time, html, list, useAction, useRole } from "../ui.js";
+import { Check, Choice, CopyButton, Dialog, DialogButton, DialogButtons, Empty, Field, Notices, Problem, Result, State, Table, Text, Time, html, list, useAction, useRole } from "../ui.js";
 
 const ALGORITHMS = [
   ["rsa", "RSA, for all receivers"],
@@ -73,29 +73,90 @@ export function DomainTable({ domains, used, brief }) {
   `;
 }
 
-/** Changes a domain, or adds one if none is given. */
-export function DomainButton({ domain, name = "", owner, onDone }) {
-  const initial = { name: domain?.name ?? name, accounts: domain?.accounts.join(", ") ?? "", returnPathDomain: domain?.returnPathDomain ?? "" };
-  const [edits, setEdits] = useState({});
-  const form = { ...initial, ...(owner && { accounts: owner }), ...edits };
-  const field = (key) => ({ value: form[key], onInput: (value) => setEdits((last) => ({ ...last, [key]: value })) });
-  const request = {
-    name: form.name.trim(),
-    owners: form.accounts === initial.accounts ? undefined : { accounts: list(form.accounts) },
-    returnPathDomain: form.returnPathDomain === initial.returnPathDomain ? undefined : form.returnPathDomain.trim(),
-  };
-  const save = () => (domain ? put(paths.domain(domain.name), request) : post(paths.domains(), request));
-  const title = domain ? "Edit domain" : "Add domain";
+/** Button for admins. Its dialog exists only while it is open, so that it keeps no abandoned input. */
+function AdminButton({ text, tone, dialog: Content, ...properties }) {
+  const [shown, setShown] = useState(false);
   return (
     useRole("ADMIN") &&
     html`
-      <${DialogButton} text=${title} title=${title} submit="Save" tone=${domain ? undefined : owner ? "small" : "primary"} action=${save} onDone=${onDone}>
-        <${Field} label="Name" hint="It includes its subdomains" ...${field("name")} required disabled=${Boolean(domain)} autofocus />
-        <${Field} label="Owners" hint="Accounts that can send from it; * for all. Open mail of an account that loses it fails" ...${field("accounts")} />
-        <${Field} label="Return path domain" hint="A subdomain for bounces; empty: the default" ...${field("returnPathDomain")} />
-      <//>
+      <button type="button" class=${tone} aria-haspopup="dialog" onClick=${() => setShown(true)}>${text}</button>
+      ${shown && html`<${Content} ...${properties} onClose=${() => setShown(false)} />`}
     `
   );
+}
+
+/**
+ * @param initial content of the fields; undefined while it is loaded
+ * @param save `(form)` makes the call
+ * @param children `(field)` returns the fields; `field(name)` returns the properties of one
+ */
+function FormDialog({ title, submit = "Save", initial, save, onDone, onClose, children }) {
+  const [typed, setTyped] = useState({});
+  const { running, error, run } = useAction();
+  const form = { ...initial, ...typed };
+  const field = (key) => ({ value: form[key], onInput: (value) => setTyped((last) => ({ ...last, [key]: value })) });
+  const act = async () => {
+    const result = await run(() => save(form));
+    if (result) {
+      onClose();
+      onDone(result);
+    }
+  };
+  return html`
+    <${Dialog} title=${title} onClose=${onClose} onSubmit=${act}>
+      ${children(field)}
+      <${Problem} error=${error} />
+      <${DialogButtons} submit=${submit} disabled=${running || !initial} onClose=${onClose} />
+    <//>
+  `;
+}
+
+const Settings = ({ field }) => html`
+  <${Field} label="Owners" hint="Accounts that can send from it; * for all. Open mail of an account that loses it fails" ...${field("accounts")} />
+  <${Check} label="Share it: a new owner can send and sign mail in the name of another account" ...${field("share")} />
+  <${Field} label="Return path domain" hint="A subdomain for bounces; empty: the default" ...${field("returnPathDomain")} />
+`;
+
+/** Adds a domain. */
+export const DomainButton = (properties) => html`<${AdminButton} text="Add domain" tone=${properties.owner ? "small" : "primary"} dialog=${AddDialog} ...${properties} />`;
+
+function AddDialog({ name = "", owner = "", ...properties }) {
+  const save = (form) =>
+    post(paths.domains(), {
+      name: form.name.trim(),
+      owners: form.accounts.trim() ? { accounts: list(form.accounts) } : undefined,
+      returnPathDomain: form.returnPathDomain.trim() || undefined,
+      share: form.share || undefined,
+    });
+  return html`
+    <${FormDialog} title="Add domain" initial=${{ name, accounts: owner, share: false, returnPathDomain: "" }} save=${save} ...${properties}>
+      ${(field) => html`
+        <${Field} label="Name" hint="It includes its subdomains" ...${field("name")} required autofocus />
+        <${Settings} field=${field} />
+      `}
+    <//>
+  `;
+}
+
+/** Reads the domain again, and sends only what the user has changed. */
+function EditDialog({ name, ...properties }) {
+  const call = useCall(paths.domain(name));
+  const initial = call.data && { accounts: call.data.accounts.join(", "), share: false, returnPathDomain: call.data.returnPathDomain };
+  const save = (form) => {
+    const [before, after] = [initial, form].map(({ accounts }) => list(accounts));
+    const returnPathDomain = form.returnPathDomain.trim();
+    return put(paths.domain(name), {
+      addOwners: after.filter((owner) => !before.includes(owner)),
+      removeOwners: before.filter((owner) => !after.includes(owner)),
+      returnPathDomain: returnPathDomain === initial.returnPathDomain ? undefined : returnPathDomain,
+      share: form.share || undefined,
+    });
+  };
+  return html`
+    <${FormDialog} title="Edit domain" initial=${initial} save=${save} ...${properties}>
+      ${(field) => html`<${Result} call=${call}>${() => html`<${Settings} field=${field} />`}<//>`}
+    <//>
+  `;
 }
 
 export function Domain({ name }) {
@@ -134,7 +195,7 @@ const Details = ({ domain, onChange }) => html`
   ${useRole("ADMIN") &&
   html`
     <p class="actions">
-      ${domain.state !== "pending" && html`<${DomainButton} domain=${domain} onDone=${onChange} />`}
+      ${domain.state !== "pending" && html`<${AdminButton} text="Edit domain" dialog=${EditDialog} name=${domain.name} onDone=${onChange} />`}
       <${DialogButton} text="Remove domain" title="Remove domain" submit="Remove" destructive action=${() => remove(paths.domain(domain.name))} onDone=${onChange}>
         <p>Its DKIM keys are deleted, and no account can send from it. Its open mail leaves unsigned.</p>
       <//>
@@ -213,7 +274,7 @@ function Keys({ domain, keys, onChange }) {
     ${allowed &&
     html`
       <p class="actions">
-        <${NewKeyButton} domain=${domain} onDone=${onChange} />
+        <${AdminButton} text="New key" dialog=${NewKeyDialog} domain=${domain} onDone=${onChange} />
         ${keys.some((key) => key.state === "signing") &&
         html`<button type="button" disabled=${running} onClick=${change(() => post(paths.rotateKeys(domain)))}>Create successors</button>`}
       </p>
@@ -221,15 +282,15 @@ function Keys({ domain, keys, onChange }) {
   `;
 }
 
-function NewKeyButton({ domain, onDone }) {
-  const [algorithm, setAlgorithm] = useState("rsa");
-  const [selector, setSelector] = useState("");
-  const create = () => post(paths.keys(), { domain, selector: selector.trim(), algorithm });
+function NewKeyDialog({ domain, ...properties }) {
+  const create = ({ selector, algorithm }) => post(paths.keys(), { domain, selector: selector.trim(), algorithm, existingDomain: true });
   return html`
-    <${DialogButton} text="New key" title="New DKIM key" submit="Create key" action=${create} onDone=${onDone}>
-      <p>The key signs as soon as its DNS record is visible.</p>
-      <${Choice} label="Algorithm" value=${algorithm} options=${ALGORITHMS} onChange=${setAlgorithm} />
-      <${Field} label="Selector" hint="Empty: a new one with the date" value=${selector} onInput=${setSelector} />
+    <${FormDialog} title="New DKIM key" submit="Create key" initial=${{ algorithm: "rsa", selector: "" }} save=${create} ...${properties}>
+      ${(field) => html`
+        <p>The key signs as soon as its DNS record is visible.</p>
+        <${Choice} label="Algorithm" options=${ALGORITHMS} ...${field("algorithm")} />
+        <${Field} label="Selector" hint="Empty: a new one with the date" ...${field("selector")} />
+      `}
     <//>
   `;
 }

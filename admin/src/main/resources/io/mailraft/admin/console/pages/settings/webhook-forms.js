@@ -83,12 +83,15 @@ export function AddWebhookButton({ onDone }) {
   };
   const withSecret = async (apply) => {
     const { name, value } = secret.current;
-    await put(paths.secret(name), { value: btoa(value) });
+    // A colleague can have taken the name since the review.
+    await put(paths.secret(name), { value: btoa(value), create: !secret.current.stored });
+    secret.current.stored = true;
     try {
       return await apply();
     } catch (error) {
       // After other errors, the document can be in force, and then needs the secret.
       if (error.status >= 400 && error.status < 500) {
+        secret.current.stored = false;
         await remove(paths.secret(name));
       }
       throw error;
@@ -111,7 +114,14 @@ export function AddWebhookButton({ onDone }) {
 }
 
 export function WebhookButtons({ name, onDone }) {
-  const change = (form, values) => [edit.set(pathOf(name), settingsOf(form, endpointOf(values, name) ?? {}))];
+  const existing = (values) => {
+    const endpoint = endpointOf(values, name);
+    if (!endpoint) {
+      throw new Error(`The webhook ${name} was removed meanwhile.`);
+    }
+    return endpoint;
+  };
+  const change = (form, values) => [edit.set(pathOf(name), settingsOf(form, existing(values)))];
   const common = { tone: "small", sections: SECTIONS, onDone };
   return html`
     <${ChangeButton} text="Change" label=${`Change webhook ${name}`} ...${common} initial=${(values) => formOf(endpointOf(values, name))} edits=${change}>
