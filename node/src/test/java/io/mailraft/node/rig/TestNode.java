@@ -360,6 +360,7 @@ public final class TestNode implements AutoCloseable {
   private static ChangeDomainRequest owners(String name, String... owners) {
     return ChangeDomainRequest.newBuilder()
         .setName(name)
+        .setShare(true)
         .setOwners(DomainOwnerList.newBuilder().addAllAccounts(List.of(owners)))
         .build();
   }
