@@ -333,10 +333,14 @@ public final class TestNode implements AutoCloseable {
         .addAllDomains(List.of(domains));
   }
 
-  /** Creates or changes an account. */
+  /** Creates or replaces an account. It can share its domains with others. */
   public AccountInfo setAccount(AccountInfo.Builder account) throws AdminException {
     SetAccountRequest request =
-        SetAccountRequest.newBuilder().setAccount(account).setPassword(PASSWORD).build();
+        SetAccountRequest.newBuilder()
+            .setAccount(account)
+            .setPassword(PASSWORD)
+            .setShare(true)
+            .build();
     AccountInfo stored = admin.call(AccountsGrpc.getSetAccountMethod(), request, TIMEOUT);
     accounts.add(account.getName());
     return stored;
