@@ -231,6 +231,9 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
                       || (session.getOperator()
                           ? account.isEmpty()
                           : AsciiCase.equal(session.getAccount(), account)));
+          if (ended.sessions() + ended.logins() == 0) {
+            sessions.checkAccount(account);
+          }
           return EndSessionsResponse.newBuilder()
               .setSessions(ended.sessions())
               .setLogins(ended.logins())
@@ -268,6 +271,11 @@ public final class AccountService extends AccountsGrpc.AccountsImplBase {
                   request.getAccount(),
                   request.getText(),
                   Caller.current().mayCall(Role.ADMIN));
+          if (page.entries().isEmpty()
+              && request.getCursor().isEmpty()
+              && request.getText().isEmpty()) {
+            sessions.checkAccount(request.getAccount());
+          }
           return ListAuditEntriesResponse.newBuilder()
               .addAllEntries(page.entries())
               .setNext(page.more() ? page.entries().getLast().getId() : "")

@@ -101,6 +101,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             queue.actions(),
             queue.senderActions(),
             new SuspensionTargets(queue::settings, queue::cluster),
+            queue::names,
             queue.selectionOperations(),
             queue.clusterClock());
   }

@@ -21,11 +21,14 @@ import io.mailraft.api.admin.TestRewritingResponse;
 import io.mailraft.api.admin.TestScriptRequest;
 import io.mailraft.api.admin.TestScriptResponse;
 import io.mailraft.config.MailraftConfig;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.queue.statistics.SenderActions;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.task.ComputePool;
+import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.Authenticator;
+import java.util.NoSuchElementException;
 import java.util.function.Supplier;
 
 /** gRPC service for checks and trials, which send no mail and change nothing. */
@@ -70,10 +73,17 @@ final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
             new RouteRpc(
                     config.smtp(),
                     router.get(),
-                    accounts::account,
+                    this::account,
                     accounts::reservations,
                     senderActions::probation)
                 .handle(request));
+  }
+
+  private Account account(String name) {
+    if (!name.isEmpty() && !accounts.mayExist(name)) {
+      throw new NoSuchElementException(UnknownName.ACCOUNT.text(name, accounts.names()));
+    }
+    return accounts.account(name);
   }
 
   @Override

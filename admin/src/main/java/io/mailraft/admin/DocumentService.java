@@ -54,6 +54,7 @@ final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
             queue.documentConfirmation(),
             secrets::exists,
             accounts,
+            () -> queue.accounts().names(),
             queue.selectionOperations()::moveHeld);
     this.effectiveSettings = new EffectiveSettingsRpc(settings, queue, routes);
   }
@@ -73,7 +74,7 @@ final class DocumentService extends DocumentsGrpc.DocumentsImplBase {
   @Override
   public void confirmDocument(
       ConfirmDocumentRequest request, StreamObserver<ConfirmDocumentResponse> observer) {
-    respond(observer, documents::confirm);
+    respond(observer, () -> documents.confirm(request));
   }
 
   @Override

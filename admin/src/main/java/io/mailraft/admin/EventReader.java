@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.call.ErrorStatus;
 import io.mailraft.api.EventNames;
 import io.mailraft.api.admin.Event;
 import io.mailraft.api.admin.ReadEventsRequest;
@@ -17,6 +18,7 @@ import io.mailraft.config.hook.EventFilter;
 import io.mailraft.config.hook.EventTypes;
 import io.mailraft.feedback.webhook.EventSelector;
 import io.mailraft.ingress.http.v1.events.EventJson;
+import io.mailraft.queue.KnownNames;
 import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.EventPage;
 import io.mailraft.queue.model.Flows;
@@ -28,10 +30,12 @@ import io.mailraft.queue.query.EventStream;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
+import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -61,8 +65,13 @@ final class EventReader {
               ? Optional.empty()
               : Optional.of(MessageId.parse(request.getMessage()));
       selector = new EventSelector(filter(request), queue.history());
-    } catch (IllegalArgumentException e) {
-      observer.onError(error(Status.INVALID_ARGUMENT, String.valueOf(e.getMessage())));
+      KnownNames names = queue.names();
+      request.getZonesList().forEach(names::checkZone);
+      request.getAccountsList().stream()
+          .filter(name -> !AccountIds.isMarked(name))
+          .forEach(names::checkAccount);
+    } catch (IllegalArgumentException | NoSuchElementException e) {
+      observer.onError(ErrorStatus.of(e).asRuntimeException());
       return;
     }
     if (!streams.tryAcquire()) {
@@ -101,7 +110,7 @@ final class EventReader {
     return new EventFilter(
         request.getTypesList().stream().map(EventTypes::parse).toList(),
         request.getZonesList(),
-        request.getAccountsList(),
+        request.getAccountsList().stream().map(AccountIds::withoutMark).toList(),
         request.getTagsList());
   }
 

@@ -23,6 +23,7 @@ import io.mailraft.api.admin.ReadContentRequest;
 import io.mailraft.api.admin.ReadContentResponse;
 import io.mailraft.api.admin.RunOperationRequest;
 import io.mailraft.api.admin.SelectedDelivery;
+import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.SummarizeQueueRequest;
 import io.mailraft.api.admin.SummarizeQueueResponse;
@@ -32,8 +33,8 @@ import io.mailraft.api.csv.DeliveriesCsv;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.queue.QueueAdministration;
-import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.query.DeliveryStatus;
@@ -44,6 +45,7 @@ import io.mailraft.queue.shard.OrderedDeliveryReader.Row;
 import java.time.InstantSource;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Set;
 
 /** gRPC service for views of the queue, and for operations on messages and selections. */
 public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
@@ -68,13 +70,21 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
       SummarizeQueueRequest request, StreamObserver<SummarizeQueueResponse> observer) {
     respond(
         observer,
-        () ->
-            views.summarize(
-                request.hasSelection()
-                    ? request.toBuilder()
-                        .setSelection(queue.accounts().withIds(request.getSelection()))
-                        .build()
-                    : request));
+        () -> {
+          queue.names().checkZone(request.getZone());
+          return views.summarize(
+              request.hasSelection()
+                  ? request.toBuilder().setSelection(checked(request.getSelection())).build()
+                  : request);
+        });
+  }
+
+  /** Refuses unknown names, and returns a selection with the ids of its accounts. */
+  private Selection checked(Selection selection) {
+    // First, because it limits the number and the length of the names.
+    var _ = DeliverySelection.of(selection, clock.millis());
+    queue.names().check(selection);
+    return queue.accounts().withIds(selection);
   }
 
   @Override
@@ -100,7 +110,11 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
 
   private ListDeliveriesResponse list(ListDeliveriesRequest request) {
     DeliverySelection selection =
-        DeliverySelection.of(queue.accounts().withIds(request.getSelection()), clock.millis());
+        DeliverySelection.of(
+            request.getCursor().isEmpty()
+                ? checked(request.getSelection())
+                : queue.accounts().withIds(request.getSelection()),
+            clock.millis());
     SelectionList.Page page =
         queue.selections().page(selection, request.getCursor(), limit(request.getLimit()));
     ListDeliveriesResponse.Builder response =
@@ -156,9 +170,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         () -> {
           check(request.getAuthor(), request.getReason(), request.getZone(), request.getText());
           return operations.create(
-              request.toBuilder()
-                  .setSelection(queue.accounts().withIds(request.getSelection()))
-                  .build());
+              request.toBuilder().setSelection(checked(request.getSelection())).build());
         });
   }
 
@@ -168,15 +180,10 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
     if (!text.isEmpty()) {
       RequestTexts.checkText("text", text, TEXT_CHARS_MAX);
     }
-    boolean knownZone =
-        zone.isEmpty()
-            || queue
-                .assignment()
-                .map(NodeAssignment::settings)
-                .filter(document -> document.zones().containsKey(zone))
-                .isPresent();
-    if (!knownZone) {
-      throw new IllegalArgumentException("zone: the cluster has no zone '" + zone + "'");
+    Set<String> zones =
+        queue.assignment().map(own -> own.settings().zones().keySet()).orElse(Set.of());
+    if (!zone.isEmpty() && !zones.contains(zone)) {
+      throw new IllegalArgumentException(UnknownName.ZONE.text(zone, zones));
     }
   }
 

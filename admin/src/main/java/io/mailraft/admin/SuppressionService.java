@@ -17,9 +17,14 @@ import io.mailraft.api.admin.SuppressionsGrpc;
 import io.mailraft.api.suppression.SuppressionCsvWriter;
 import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.policy.suppression.SuppressionList;
+import io.mailraft.policy.suppression.UnknownAccounts;
+import io.mailraft.queue.model.QueueException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** gRPC service for the suppression list. */
 public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplBase {
@@ -40,9 +45,13 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
         observer,
         () -> {
           SuppressionList.Changed changed =
-              list.add(accounts.withIds(checked(request.getEntriesList())), author());
+              change(
+                  request.getEntriesList(),
+                  true,
+                  request.getImported() ? list::importLines : list::add);
           return AddSuppressionsResponse.newBuilder()
               .setAdded(changed.count())
+              .setKept(changed.kept())
               .addAllProblems(problems(changed.problems()))
               .build();
         });
@@ -51,16 +60,50 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
   @Override
   public void remove(
       RemoveSuppressionsRequest request, StreamObserver<RemoveSuppressionsResponse> observer) {
-    respond(
-        observer,
-        () -> {
-          SuppressionList.Changed changed =
-              list.remove(accounts.withIds(checked(request.getEntriesList())), author());
-          return RemoveSuppressionsResponse.newBuilder()
-              .setRemoved(changed.count())
-              .addAllProblems(problems(changed.problems()))
-              .build();
-        });
+    respond(observer, () -> removal(change(request.getEntriesList(), false, list::remove)));
+  }
+
+  @Override
+  public void undoImport(
+      RemoveSuppressionsRequest request, StreamObserver<RemoveSuppressionsResponse> observer) {
+    respond(observer, () -> removal(change(request.getEntriesList(), false, list::undoImport)));
+  }
+
+  private static RemoveSuppressionsResponse removal(SuppressionList.Changed changed) {
+    return RemoveSuppressionsResponse.newBuilder()
+        .setRemoved(changed.count())
+        .setKept(changed.kept())
+        .addAllProblems(problems(changed.problems()))
+        .build();
+  }
+
+  /** Change of entries that have the ids of their accounts. */
+  private interface Change {
+    SuppressionList.Changed apply(List<Suppression> entries, SuppressionList.Author author)
+        throws QueueException;
+  }
+
+  /** Changes the entries of known accounts. The others are problems. */
+  private SuppressionList.Changed change(List<Suppression> requested, boolean adds, Change change)
+      throws QueueException {
+    UnknownAccounts unknown = accounts.unknown(list, adds);
+    Map<Integer, String> problems = new TreeMap<>();
+    List<Suppression> known = new ArrayList<>();
+    List<Integer> positions = new ArrayList<>();
+    List<Suppression> entries = checked(requested);
+    for (int i = 0; i < entries.size(); i++) {
+      String account = entries.get(i).getAccount();
+      Optional<String> problem = unknown.problem(account);
+      if (problem.isPresent()) {
+        problems.put(i, problem.get());
+      } else {
+        known.add(entries.get(i).toBuilder().setAccount(accounts.id(account)).build());
+        positions.add(i);
+      }
+    }
+    SuppressionList.Changed changed = change.apply(known, author());
+    changed.problems().forEach((index, text) -> problems.put(positions.get(index), text));
+    return new SuppressionList.Changed(changed.count(), changed.kept(), problems);
   }
 
   private SuppressionList.Author author() {
@@ -116,6 +159,15 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
   private ListSuppressionsResponse list(ListSuppressionsRequest request) {
     ListSuppressionsResponse.Builder response = ListSuppressionsResponse.newBuilder();
     if (request.getAddress().isEmpty()) {
+      // Only the first page, because a removal can follow each page of an export.
+      if (request.getOfAccount() && request.getCursor().isEmpty()) {
+        accounts
+            .unknown(list, false)
+            .refusal(request.getAccount())
+            .ifPresent(text -> {
+              throw new NoSuchElementException(text);
+            });
+      }
       int limit = request.getLimit() == 0 ? PAGE_DEFAULT : request.getLimit();
       SuppressionList.Page page =
           list.list(

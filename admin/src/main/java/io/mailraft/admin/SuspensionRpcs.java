@@ -14,6 +14,7 @@ import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.config.feedback.SenderRule;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.SitePattern;
+import io.mailraft.queue.KnownNames;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.QueueException;
@@ -21,11 +22,13 @@ import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.selection.SelectionOperations;
 import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.runtime.flow.AccountIds;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +47,7 @@ final class SuspensionRpcs {
   private final AutomaticActions actions;
   private final SenderActions senderActions;
   private final SuspensionTargets targets;
+  private final Supplier<KnownNames> names;
   private final SelectionOperations selectionOperations;
   private final InstantSource clock;
 
@@ -52,12 +56,14 @@ final class SuspensionRpcs {
       AutomaticActions actions,
       SenderActions senderActions,
       SuspensionTargets targets,
+      Supplier<KnownNames> names,
       SelectionOperations selectionOperations,
       InstantSource clock) {
     this.suspensions = suspensions;
     this.actions = actions;
     this.senderActions = senderActions;
     this.targets = targets;
+    this.names = names;
     this.selectionOperations = selectionOperations;
     this.clock = clock;
   }
@@ -68,6 +74,7 @@ final class SuspensionRpcs {
     Optional<Suspension> previous = suspensions.find(target);
     if (previous.isEmpty()) {
       targets.checkExists(target);
+      checkAccount(request.getTarget().getAccount());
     }
     boolean changed =
         suspensions.suspend(
@@ -112,7 +119,7 @@ final class SuspensionRpcs {
     Optional<Suspension> previous = suspensions.find(target);
     Predicate<AutomaticAction> concerned = concerns(target);
     if (previous.isEmpty()) {
-      checkExists(target);
+      checkExists(target, request.getTarget().getAccount());
     }
     // First, so that the action does not suspend the account again.
     boolean changed =
@@ -192,16 +199,27 @@ final class SuspensionRpcs {
     Predicate<AutomaticAction> filter =
         action -> selection.getId().isEmpty() || selection.getId().equals(action.getId());
     for (SuspensionTarget target : targets.read(selection)) {
-      checkExists(target);
+      checkExists(target, selection.getAccount());
       filter = filter.and(concerns(target));
     }
     return filter;
   }
 
-  /** Automatic actions also concern addresses that are in no pool. */
-  private void checkExists(SuspensionTarget target) {
+  /**
+   * Automatic actions also concern addresses that are in no pool, and removed accounts.
+   *
+   * @param account name as in the request; empty for other targets
+   */
+  private void checkExists(SuspensionTarget target, String account) {
     if (active().noneMatch(concerns(target))) {
       targets.checkExists(target);
+      checkAccount(account);
+    }
+  }
+
+  private void checkAccount(String name) {
+    if (!AccountIds.isMarked(name)) {
+      names.get().checkAccount(name);
     }
   }
 

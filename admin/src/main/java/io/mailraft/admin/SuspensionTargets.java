@@ -6,6 +6,7 @@ import io.mailraft.api.admin.ActionSelection;
 import io.mailraft.api.admin.Target;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.SitePattern;
 import io.mailraft.config.zone.PoolSource;
@@ -13,6 +14,7 @@ import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
+import io.mailraft.runtime.flow.AccountIds;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -106,7 +108,8 @@ final class SuspensionTargets {
     }
   }
 
-  private static String account(String name) {
+  private static String account(String text) {
+    String name = AccountIds.withoutMark(text);
     if (name.isBlank() || name.length() > ACCOUNT_CHARS_MAX) {
       throw invalid(
           "account: %d characters; expected 1 to %d".formatted(name.length(), ACCOUNT_CHARS_MAX));
@@ -114,10 +117,7 @@ final class SuspensionTargets {
     return name;
   }
 
-  /**
-   * Checks that the cluster has the zone or source. A domain, site or account can appear at any
-   * time.
-   */
+  /** Checks that the cluster has the zone or source. A domain or site can appear at any time. */
   void checkExists(SuspensionTarget target) {
     Collection<String> known =
         switch (target.kind()) {
@@ -141,8 +141,7 @@ final class SuspensionTargets {
       String text =
           target.kind() == Kind.SOURCE
               ? "no node sends from %s; the sources are %s".formatted(target.name(), names(known))
-              : "unknown zone '%s'; the cluster has the zones %s"
-                  .formatted(target.name(), names(known));
+              : UnknownName.ZONE.text(target.name(), known);
       throw Status.NOT_FOUND.withDescription(text).asRuntimeException();
     }
   }

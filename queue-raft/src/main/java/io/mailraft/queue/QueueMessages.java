@@ -90,6 +90,16 @@ public interface QueueMessages extends ClusterControl {
         .read();
   }
 
+  /** Returns the checks of the names in one request. */
+  default KnownNames names(ReadMeter meter) {
+    return new KnownNames(this, meter);
+  }
+
+  /** Like {@link #names(ReadMeter)}, without delays. */
+  default KnownNames names() {
+    return names(ReadMeter.NONE);
+  }
+
   /** Returns the weight of the account with an id. */
   int weight(String accountId);
 

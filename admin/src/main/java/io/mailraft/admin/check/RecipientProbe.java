@@ -6,6 +6,7 @@ import io.mailraft.admin.check.dns.DnsFailureException;
 import io.mailraft.admin.check.dns.DnsLookups.RecordType;
 import io.mailraft.admin.check.dns.ResolverLookups;
 import io.mailraft.config.address.MailAddress;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.delivery.AttemptDetails;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.DeliveryEngine;
@@ -87,7 +88,7 @@ public final class RecipientProbe {
     String from = sender.isEmpty() ? "" : MailAddress.parse(sender).text();
     Router rules = router.get();
     if (!zone.isEmpty() && !rules.zones().contains(zone)) {
-      throw new IllegalArgumentException("unknown zone '" + zone + "'");
+      throw new IllegalArgumentException(UnknownName.ZONE.text(zone, rules.zones()));
     }
     String used =
         zone.isEmpty()

@@ -9,6 +9,7 @@ import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.document.ReceiverProfiles;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.problem.Setting;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.receiver.Automation;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
@@ -25,7 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -91,13 +92,10 @@ public final class EffectiveSettingsRpc {
   }
 
   private ZoneConfig zone(String name) {
-    return queue
-        .settings()
-        .flatMap(settings -> Optional.ofNullable(settings.zones().get(name)))
-        .orElseThrow(() ->
-            Status.NOT_FOUND
-                .withDescription("zone " + name + " not found; mailraft status lists the zones")
-                .asRuntimeException());
+    Map<String, ZoneConfig> zones =
+        queue.settings().map(settings -> settings.zones()).orElse(Map.of());
+    UnknownName.ZONE.check(name, zones.keySet());
+    return Objects.requireNonNull(zones.get(name));
   }
 
   private List<Setting> ofReceiver(String text, String zoneName) {

@@ -121,6 +121,10 @@ public final class ClusterNotices {
         .settings()
         .ifPresent(document -> all.addAll(ChangeSafety.missingZones(document, accounts.get())));
     queue
+        .settings()
+        .ifPresent(document ->
+            all.addAll(new DocumentNames(document, queue.accounts().names()).notices()));
+    queue
         .documentConfirmation()
         .pending()
         .map(

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.ConfirmDocumentRequest;
 import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.DocumentHistoryResponse;
 import io.mailraft.api.admin.DocumentVersion;
@@ -20,6 +21,7 @@ import io.mailraft.config.value.Durations;
 import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.DocumentHistory;
+import io.mailraft.queue.model.NameRegistry;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.operation.DocumentConfirmation;
@@ -31,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,6 +79,7 @@ public final class DocumentRpcs {
   private final DocumentConfirmation confirmation;
   private final Predicate<String> secretExists;
   private final Supplier<Stream<Account>> accounts;
+  private final Supplier<NameRegistry> names;
   private final HeldMail heldMail;
 
   /** Mail that waits for an operation of an operator. */
@@ -97,7 +101,9 @@ public final class DocumentRpcs {
       DocumentConfirmation confirmation,
       Predicate<String> secretExists,
       Supplier<Stream<Account>> accounts,
+      Supplier<NameRegistry> names,
       HeldMail heldMail) {
+    this.names = names;
     this.accounts = accounts;
     this.heldMail = heldMail;
     this.secretExists = secretExists;
@@ -196,9 +202,11 @@ public final class DocumentRpcs {
     if (changed && repeated) {
       throw conflict(expected.getAsLong(), present);
     }
+    Optional<DocumentConfirmation.Pending> pending = confirmation.pending();
     if (changed) {
-      checkNotPending(next.body());
+      checkNotPending(pending, next.body());
     }
+    DocumentNames unknown = new DocumentNames(next.settings(), names.get());
     if (changed && !request.getForce()) {
       List<String> objections =
           new ArrayList<>(
@@ -210,6 +218,7 @@ public final class DocumentRpcs {
           .ifPresent(
               current -> missing.removeAll(ChangeSafety.missingZones(current, accounts.get())));
       objections.addAll(missing);
+      objections.addAll(unknown.objections(storedSettings()));
       ChangeSafety.objection(zones(present), settings(present), next.settings(), cluster.get())
           .ifPresent(objections::add);
       if (!objections.isEmpty()) {
@@ -234,26 +243,33 @@ public final class DocumentRpcs {
                     DIFF_CHARS_MAX))
             .putAllReroutes(reroutes)
             .addAllWarnings(ChangeSafety.unowned(next.settings(), cluster.get()))
-            .addAllWarnings(ChangeSafety.withoutReporters(next.settings()));
+            .addAllWarnings(ChangeSafety.withoutReporters(next.settings()))
+            .addAllWarnings(unknown.warnings());
+    if (!changed) {
+      // The author must learn that the document ends, although it is in force.
+      pending.ifPresent(found ->
+          answer.setPreviousVersion(found.previous()).setConfirmUntilMillis(found.untilMillis()));
+    } else if (pending.isPresent() && confirm.isPresent()) {
+      answer.addWarnings(
+          "this change needs no confirmation, because it replaces a version that is not confirmed");
+    }
     ClusterDocuments.Change change =
         new ClusterDocuments.Change(
             present.version(), next.body(), request.getAuthor(), reason(request), reroutes);
     if (changed && request.getDryRun()) {
       documents.check(change);
     } else if (changed) {
-      if (confirm.isPresent()) {
-        confirmation.begin(change, confirm.get());
-      }
-      OptionalLong version = documents.replace(change, APPLY_TIMEOUT);
-      confirmation
-          .pending()
-          .ifPresent(pending -> answer.setConfirmUntilMillis(pending.untilMillis()));
+      OptionalLong version = replace(change, confirm.filter(_ -> pending.isEmpty()));
       if (version.isEmpty() && expected.isPresent()) {
         throw conflict(expected.getAsLong(), documents.present());
       }
       if (version.isEmpty()) {
         return Optional.empty();
       }
+      confirmation
+          .pending()
+          .filter(own -> own.version() == version.getAsLong())
+          .ifPresent(own -> answer.setConfirmUntilMillis(own.untilMillis()));
       LOG.info(
           "cluster document replaced version={} author=\"{}\"",
           version.getAsLong(),
@@ -261,6 +277,42 @@ public final class DocumentRpcs {
       moveHeldMail(reroutes, request.getAuthor());
     }
     return Optional.of(answer.build());
+  }
+
+  /**
+   * Stores a document together with its deadline, if it has one.
+   *
+   * @return the new version; empty if another change came first
+   */
+  private OptionalLong replace(ClusterDocuments.Change change, Optional<Duration> confirm)
+      throws QueueException, InterruptedException {
+    // A deadline of a document that cannot be stored would delay the next change.
+    documents.check(change);
+    boolean mayReplace =
+        confirm.isPresent()
+            ? confirmation.begin(change, confirm.get())
+            : confirmation.beginWithoutDeadline(change);
+    if (!mayReplace) {
+      if (documents.await(change.expectedVersion() + 1, LAG_MAX)) {
+        return OptionalLong.empty();
+      }
+      throw error(
+          Status.ABORTED,
+          "nothing was changed: another change of the cluster document is in progress; try again");
+    }
+    OptionalLong version = documents.replace(change, APPLY_TIMEOUT);
+    if (version.isEmpty() && confirm.isPresent()) {
+      confirmation.abandon(change);
+    }
+    return version;
+  }
+
+  private Iterator<ClusterDocumentSettings> storedSettings() {
+    return documents.versions().stream()
+        .map(stored -> documents.version(stored.version()).flatMap(DocumentRpcs::settings))
+        .filter(Optional::isPresent)
+        .map(Optional::orElseThrow)
+        .iterator();
   }
 
   /** Returns the text of the current version with some values changed. Applies nothing. */
@@ -328,8 +380,7 @@ public final class DocumentRpcs {
    * Refuses a change while the current version waits for its confirmation, unless the change
    * restores the previous version. Otherwise the deadline would be lost.
    */
-  private void checkNotPending(String next) {
-    Optional<DocumentConfirmation.Pending> pending = confirmation.pending();
+  private void checkNotPending(Optional<DocumentConfirmation.Pending> pending, String next) {
     boolean restores =
         pending
             .flatMap(found -> documents.version(found.previous()))
@@ -355,11 +406,18 @@ public final class DocumentRpcs {
   }
 
   /** Keeps the current version, which waits for its confirmation. */
-  public ConfirmDocumentResponse confirm() {
+  public ConfirmDocumentResponse confirm(ConfirmDocumentRequest request) {
+    long current = documents.present().version();
+    if (request.getVersion() != 0 && request.getVersion() != current) {
+      throw error(
+          Status.ABORTED,
+          "nothing was confirmed: the cluster document is at version %d, not %s; see mailraft config history"
+              .formatted(current, Long.toUnsignedString(request.getVersion())));
+    }
     try {
       DocumentConfirmation.Pending confirmed =
           confirmation
-              .confirm()
+              .confirm(current)
               .orElseThrow(() ->
                   error(
                       Status.FAILED_PRECONDITION,

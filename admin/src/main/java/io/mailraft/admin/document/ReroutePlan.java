@@ -1,5 +1,6 @@
 package io.mailraft.admin.document;
 
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import java.util.ArrayList;
 import java.util.List;
@@ -114,7 +115,8 @@ final class ReroutePlan {
     requested.forEach((zone, target) -> {
       if (!after.contains(target)) {
         throw new IllegalArgumentException(
-            "cannot reroute to %s: the new document has no such zone".formatted(target));
+            "cannot reroute to %s: the new document has no such zone%s"
+                .formatted(target, UnknownName.hint(target, after).orElse("")));
       }
       if (after.contains(zone)) {
         throw new IllegalArgumentException(
@@ -125,7 +127,10 @@ final class ReroutePlan {
           && !existing.containsKey(zone)
           && !openDeliveries.containsKey(zone)) {
         throw new IllegalArgumentException(
-            "cannot reroute the zone " + zone + ": there is no such zone");
+            "cannot reroute the zone "
+                + zone
+                + ": there is no such zone"
+                + UnknownName.hint(zone, before).orElse(""));
       }
     });
   }

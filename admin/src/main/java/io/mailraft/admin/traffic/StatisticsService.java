@@ -19,6 +19,7 @@ import io.mailraft.api.csv.StatisticsCsv;
 import io.mailraft.api.link.LogAnswer;
 import io.mailraft.api.link.LogQuestion;
 import io.mailraft.api.link.NodeQuestion;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.OwnerFilter;
@@ -66,7 +67,7 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
   @Override
   public void getStatistics(
       GetStatisticsRequest request, StreamObserver<GetStatisticsResponse> observer) {
-    respond(observer, () -> read(request));
+    respond(observer, () -> read(checked(request)));
   }
 
   @Override
@@ -77,7 +78,7 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
 
   private String export(GetStatisticsRequest request) throws InterruptedException {
     StringBuilder text = new StringBuilder();
-    for (StatisticsCsv csv = new StatisticsCsv(request); csv.hasNext(); ) {
+    for (StatisticsCsv csv = new StatisticsCsv(checked(request)); csv.hasNext(); ) {
       text.append(csv.add(read(csv.request())));
       if (text.length() > EXPORT_MIB_MAX << 20) {
         throw new IllegalArgumentException(
@@ -87,6 +88,15 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
       }
     }
     return text.toString();
+  }
+
+  private GetStatisticsRequest checked(GetStatisticsRequest request) throws InterruptedException {
+    return query(meter -> {
+      // The statistics ignore the case of a zone.
+      String zone = AsciiCase.lower(request.getZone());
+      queue.names(meter).check(request.getAccount(), request.getSenderDomain(), zone);
+      return request;
+    });
   }
 
   private GetStatisticsResponse read(GetStatisticsRequest request) throws InterruptedException {
@@ -128,7 +138,13 @@ public final class StatisticsService extends StatisticsGrpc.StatisticsImplBase {
       GroupRepliesRequest request, StreamObserver<GroupRepliesResponse> observer) {
     respond(
         observer,
-        () -> query(meter -> queue.history(OwnerFilter.ALL, meter).replies(request, REPLIES_TIME)));
+        () ->
+            query(meter -> {
+              queue
+                  .names(meter)
+                  .check(request.getAccount(), request.getSenderDomain(), request.getZone());
+              return queue.history(OwnerFilter.ALL, meter).replies(request, REPLIES_TIME);
+            }));
   }
 
   @Override

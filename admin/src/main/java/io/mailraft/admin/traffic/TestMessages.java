@@ -4,6 +4,7 @@ import io.mailraft.api.admin.SendTestMessageRequest;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.node.SmtpConfig;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.IncomingMessage;
@@ -98,7 +99,7 @@ public final class TestMessages {
     Router rules = router.get();
     Optional<String> zone = Optional.of(request.getZone()).filter(name -> !name.isEmpty());
     if (zone.isPresent() && !rules.zones().contains(zone.get())) {
-      throw new IllegalArgumentException("unknown zone '" + zone.get() + "'");
+      throw new IllegalArgumentException(UnknownName.ZONE.text(zone.get(), rules.zones()));
     }
     byte[] content = content(from.text(), to.text(), request);
     boolean smtpUtf8 = from.needsUtf8() || to.needsUtf8();

@@ -33,6 +33,7 @@ import java.util.function.Supplier;
 
 /** gRPC service for rates, sites, problems, test messages and traces. */
 public final class TrafficService extends TrafficGrpc.TrafficImplBase {
+  private final QueueAdministration queue;
   private final TrafficRates rates;
   private final SiteList sites;
   private final ProblemFinder problems;
@@ -52,6 +53,7 @@ public final class TrafficService extends TrafficGrpc.TrafficImplBase {
       Function<NodeQuestions.Answers, List<Problem>> health,
       TestMessages messages,
       InstantSource clock) {
+    this.queue = queue;
     NodeQuestions nodes = new NodeQuestions(queue);
     this.sites = new SiteList(queue, nodes, clock);
     this.rates = new TrafficRates(queue, nodes, sites, clock);
@@ -62,13 +64,23 @@ public final class TrafficService extends TrafficGrpc.TrafficImplBase {
 
   @Override
   public void getTraffic(GetTrafficRequest request, StreamObserver<GetTrafficResponse> observer) {
-    respond(observer, () -> rates.get(request));
+    respond(
+        observer,
+        () -> {
+          queue.names().checkZone(request.getZone());
+          return rates.get(request);
+        });
   }
 
   @Override
   public void listReceivers(
       ListReceiversRequest request, StreamObserver<ListReceiversResponse> observer) {
-    respond(observer, () -> sites.list(request));
+    respond(
+        observer,
+        () -> {
+          queue.names().checkZone(request.getZone());
+          return sites.list(request);
+        });
   }
 
   @Override

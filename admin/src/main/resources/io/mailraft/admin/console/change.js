@@ -19,6 +19,13 @@ export const numberOf = (text) => (text === "" ? undefined : Number(text));
 /** Returns the items of a value of the document, which can be a list, a single item, or a key without a value. */
 export const itemsOf = (value) => (Array.isArray(value) ? value : value === undefined || typeof value === "object" ? [] : [value]);
 
+/** Refuses a change in a zone that somebody has removed, because the edit would create it again. */
+export function checkZone(values, zone) {
+  if (zone && zone !== "default" && !Object.hasOwn(values.zones ?? {}, zone)) {
+    throw new Error(`The cluster document no longer has the zone ${zone}.`);
+  }
+}
+
 /** Returns a call whose data has the `version` and the `values` of some top-level keys. A new cluster has no document. */
 function useSections(sections, version) {
   const call = useCall(paths.document({ sections, version }));
@@ -156,7 +163,7 @@ export function PendingConfirmation() {
   const { documentVersion, confirmUntilMillis, can, reload } = useContext(Cluster);
   const { running, error, run } = useAction();
   const confirm = async () => {
-    await run(() => post(paths.confirmDocument()));
+    await run(() => post(paths.confirmDocument(), { version: documentVersion }));
     reload();
   };
   return (

@@ -1,6 +1,6 @@
 // Limits of receivers in the cluster document, and their form.
 import { useContext } from "preact/hooks";
-import { ChangeButton, edit, itemsOf, numberOf, useDocument, withoutEmpty } from "./change.js";
+import { ChangeButton, checkZone, edit, itemsOf, numberOf, useDocument, withoutEmpty } from "./change.js";
 import { overlaps, withoutPort } from "./restrictions.js";
 import { link } from "./router.js";
 import { ActionsHeader, Choice, Cluster, Field, Result, Table, Text, clean, html, number } from "./ui.js";
@@ -46,7 +46,14 @@ export function LimitButton({ entry, receiver, ...properties }) {
     const { rate = "", connections = "", per = "cluster" } = entryOf(values, target).settings;
     return { zone: target.zone, key: target.key, rate, connections, per };
   };
-  const edits = (form, values) => [editOf(entryOf(values, form), { rate: form.rate.trim(), connections: numberOf(form.connections), per: form.per })];
+  const edits = (form, values) => {
+    checkZone(values, form.zone);
+    const current = entryOf(values, form);
+    if (entry && Object.keys(current.settings).length === 0) {
+      throw new Error(`The cluster document no longer has the limit of ${nameOf(entry)}.`);
+    }
+    return [editOf(current, { rate: form.rate.trim(), connections: numberOf(form.connections), per: form.per })];
+  };
   return html`
     <${ChangeButton} ...${properties} sections=${SECTIONS} initial=${initial} edits=${edits}>
       ${(field) => html`

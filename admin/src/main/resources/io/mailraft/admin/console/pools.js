@@ -1,6 +1,6 @@
 // Pools of source addresses in the cluster document, and the forms for an address and its warm-up.
 import { useContext } from "preact/hooks";
-import { ChangeButton, edit, itemsOf, numberOf, useDocument, withoutEmpty } from "./change.js";
+import { ChangeButton, checkZone, edit, itemsOf, numberOf, useDocument, withoutEmpty } from "./change.js";
 import { ObjectLink } from "./restrictions.js";
 import { ActionsHeader, Choice, Cluster, Field, Result, Table, Text, html, list, number, plural } from "./ui.js";
 
@@ -70,6 +70,7 @@ function AddButton({ zone }) {
   const known = (values, source = "") => entriesOf(values).find((entry) => entry.source === canonical(source.trim()))?.settings;
   const initial = (values, typed) => ({ zone: zone ?? "default", source: "", name: known(values, typed.source)?.name ?? "", weight: "", ...warmUpForm() });
   const edits = (form, values) => {
+    checkZone(values, form.zone);
     const source = form.source.trim();
     const settings = known(values, source) ?? { [/[.:]/.test(source) ? "address" : "node"]: source, name: "", weight: "", warmup: warmUpOf(form) };
     return [edit.append(["zones", form.zone, "pool"], withoutEmpty({ ...settings, name: form.name.trim(), weight: numberOf(form.weight) }))];

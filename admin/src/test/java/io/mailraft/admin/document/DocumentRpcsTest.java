@@ -8,6 +8,8 @@ import io.grpc.StatusRuntimeException;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.ConfirmDocumentRequest;
+import io.mailraft.api.admin.ConfirmDocumentResponse;
 import io.mailraft.api.admin.DocumentVersion;
 import io.mailraft.api.admin.GetDocumentRequest;
 import io.mailraft.api.admin.GetDocumentResponse;
@@ -15,6 +17,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
+import io.mailraft.queue.model.NameRegistry;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.operation.DocumentConfirmation;
 import io.mailraft.queue.shard.row.DeliveryCounts;
@@ -75,6 +78,7 @@ class DocumentRpcsTest {
         running.orElseThrow().documentConfirmation(),
         "known"::equals,
         Stream::empty,
+        () -> NameRegistry.OPEN,
         (removed, zone, _) -> moved.add(removed + " to " + zone));
   }
 
@@ -210,10 +214,9 @@ class DocumentRpcsTest {
     apply("zones: { old: {} }");
     long before = present();
     String text = "zones: { old: {}, new: {} }";
-    confirmation.begin(
-        new ClusterDocuments.Change(before, text, "ann", "", Map.of()), Duration.ofSeconds(5));
+    assertThat(confirmation.begin(change(text), Duration.ofSeconds(5))).isTrue();
     assertThat(confirmation.pending()).isEmpty();
-    apply(text);
+    assertThat(documents.orElseThrow().replace(change(text), TIMEOUT)).isPresent();
     assertThat(confirmation.pending().orElseThrow().previous()).isEqualTo(before);
     assertRejected(
         Status.Code.FAILED_PRECONDITION,
@@ -229,7 +232,7 @@ class DocumentRpcsTest {
     assertThat(restored.getReroutesMap()).containsEntry("new", "default");
     assertThat(confirmation.pending()).isEmpty();
     assertRejected(
-        Status.Code.FAILED_PRECONDITION, "no version of the cluster document", calls()::confirm);
+        Status.Code.FAILED_PRECONDITION, "no version of the cluster document", () -> confirm(0));
   }
 
   @Test
@@ -239,7 +242,7 @@ class DocumentRpcsTest {
     ApplyDocumentResponse answer =
         apply("zones: { two: {} }", request -> request.setConfirm("30s"));
     assertThat(answer.getConfirmUntilMillis()).isPositive();
-    assertThat(calls().confirm().getVersion()).isEqualTo(before + 1);
+    assertThat(confirm(0).getVersion()).isEqualTo(before + 1);
     assertThat(running.orElseThrow().documentConfirmation().pending()).isEmpty();
     apply("zones: { one: {} }", request -> request.setConfirm("1h"));
     // The previous version can return at once.
@@ -248,6 +251,57 @@ class DocumentRpcsTest {
         Status.Code.INVALID_ARGUMENT,
         "confirm: 5s is not in 30s to 7d",
         () -> apply("zones: {}", request -> request.setConfirm("5s")));
+  }
+
+  private ClusterDocuments.Change change(String text) {
+    return new ClusterDocuments.Change(present(), text, "ann", "", Map.of());
+  }
+
+  private ConfirmDocumentResponse confirm(long version) {
+    return calls().confirm(ConfirmDocumentRequest.newBuilder().setVersion(version).build());
+  }
+
+  @Test
+  void a_concurrent_change_does_not_take_away_a_deadline() throws Exception {
+    DocumentConfirmation confirmation = running.orElseThrow().documentConfirmation();
+    apply("zones: { base: {} }");
+    ClusterDocuments.Change first = change("zones: { base: {}, first: {} }");
+    ClusterDocuments.Change second = change("zones: { base: {}, second: {} }");
+    assertThat(confirmation.begin(first, Duration.ofHours(1))).isTrue();
+    assertThat(confirmation.begin(second, Duration.ofHours(1))).isFalse();
+    assertThat(confirmation.beginWithoutDeadline(first)).isFalse();
+    long version = documents.orElseThrow().replace(first, TIMEOUT).orElseThrow();
+    assertThat(confirmation.begin(second, Duration.ofHours(1))).isFalse();
+
+    ApplyDocumentResponse same = apply(first.yaml());
+    assertThat(same.getChanged()).isFalse();
+    assertThat(same.getConfirmUntilMillis()).isPositive();
+    assertThat(same.getPreviousVersion()).isEqualTo(version - 1);
+    assertRejected(Status.Code.ABORTED, "nothing was confirmed", () -> confirm(version - 1));
+    assertThat(confirm(version).getVersion()).isEqualTo(version);
+  }
+
+  @Test
+  void the_deadline_of_a_refused_change_does_not_end_the_same_text_of_somebody_else()
+      throws Exception {
+    DocumentConfirmation confirmation = running.orElseThrow().documentConfirmation();
+    ClusterDocuments.Change same = change("zones: { twice: {} }");
+    assertThat(confirmation.beginWithoutDeadline(same)).isTrue();
+    assertThat(confirmation.begin(same, Duration.ofHours(1))).isTrue();
+    assertThat(documents.orElseThrow().replace(same, TIMEOUT)).isPresent();
+    assertThat(documents.orElseThrow().replace(same, TIMEOUT)).isEmpty();
+    confirmation.abandon(same);
+    assertThat(confirmation.pending()).isEmpty();
+  }
+
+  @Test
+  void a_rollback_never_returns_to_the_version_that_was_not_confirmed() {
+    apply("zones: { good: {} }");
+    apply("zones: { bad: {} }", request -> request.setConfirm("1h"));
+    ApplyDocumentResponse back = apply("zones: { good: {} }", request -> request.setConfirm("1h"));
+    assertThat(back.getConfirmUntilMillis()).isZero();
+    assertThat(back.getWarningsList()).anyMatch(text -> text.contains("needs no confirmation"));
+    assertThat(running.orElseThrow().documentConfirmation().pending()).isEmpty();
   }
 
   @Test

@@ -161,7 +161,7 @@ class ReroutePlanTest {
         .withMessage("cannot reroute the zone eu: the new document contains it");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> reroutePlan(Map.of("ue", "default"), zones, zones, EMPTY).after(NONE))
-        .withMessage("cannot reroute the zone ue: there is no such zone");
+        .withMessage("cannot reroute the zone ue: there is no such zone; did you mean eu?");
   }
 
   @Test

@@ -300,7 +300,7 @@ public final class AdminClient implements AutoCloseable {
                     : "");
       }
       case UNAUTHENTICATED -> address + " " + token.hint();
-      case UNIMPLEMENTED -> notAdminPort();
+      case UNIMPLEMENTED -> notAdminPort() + ", or its release does not have this call yet";
       // Only errors of this side have a cause: the server does not use HTTP/2.
       case INTERNAL -> status.getCause() == null ? answered(status) : notAdminPort();
       case OK,

@@ -1,6 +1,7 @@
 package io.mailraft.config.document;
 
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.Outage;
 import io.mailraft.config.receiver.ReceiverKey;
@@ -9,6 +10,7 @@ import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.yaml.YamlSection;
 import io.mailraft.config.zone.ZoneConfig;
 import java.util.Optional;
+import java.util.Set;
 
 /** Check of the zones in which mail continues: {@code automation} and {@code warmup.overflow}. */
 final class NextZoneCheck {
@@ -59,14 +61,17 @@ final class NextZoneCheck {
       Optional<String> zone,
       ClusterDocumentSettings settings,
       YamlSection root) {
-    if (zone.isPresent() && !settings.zones().containsKey(zone.get())) {
+    Set<String> zones = settings.zones().keySet();
+    if (zone.isPresent() && !zones.contains(zone.get())) {
       root.refuse(
           key,
-          "%s names the unknown zone %s; add the zone, or name one of %s"
+          "%s names the unknown zone %s%s"
               .formatted(
                   name,
                   ConfigProblems.quoted(zone.get()),
-                  String.join(", ", settings.zones().keySet())));
+                  UnknownName.hint(zone.get(), zones)
+                      .orElseGet(
+                          () -> "; add the zone, or name one of " + String.join(", ", zones))));
     }
   }
 }

@@ -2,6 +2,7 @@ package io.mailraft.config.feedback;
 
 import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.yaml.YamlSection;
@@ -89,7 +90,9 @@ public record ReportSettings(
   private static String zone(String text, Set<String> zones) {
     if (!zones.contains(text)) {
       throw new IllegalArgumentException(
-          ConfigProblems.quoted(text) + " is not a zone of this document");
+          ConfigProblems.quoted(text)
+              + " is not a zone of this document"
+              + UnknownName.hint(text, zones).orElse(""));
     }
     return text;
   }

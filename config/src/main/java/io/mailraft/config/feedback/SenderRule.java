@@ -1,6 +1,7 @@
 package io.mailraft.config.feedback;
 
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.DocumentName;
 import io.mailraft.config.value.EnumNames;
 import io.mailraft.config.value.TextForm;
@@ -145,7 +146,9 @@ public record SenderRule(
     if (moves && zone.filter(zones::contains).isEmpty()) {
       section.refuse(
           "zone",
-          "must be the zone in which the mail continues: one of " + String.join(", ", zones));
+          "must be the zone in which the mail continues"
+              + zone.flatMap(name -> UnknownName.hint(name, zones))
+                  .orElseGet(() -> ": one of " + String.join(", ", zones)));
     } else if (zone.isPresent() && !moves) {
       section.refuse("zone", "needs do: change_zone");
     }

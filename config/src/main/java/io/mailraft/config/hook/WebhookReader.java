@@ -3,6 +3,7 @@ package io.mailraft.config.hook;
 import com.google.re2j.Pattern;
 import io.mailraft.config.hook.WebhookConfig.Format;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HttpUrls;
@@ -170,7 +171,9 @@ public final class WebhookReader {
   public static String zone(String text, Set<String> zones) {
     if (!zones.contains(text)) {
       throw new IllegalArgumentException(
-          ConfigProblems.quoted(text) + " is not a zone of this document");
+          ConfigProblems.quoted(text)
+              + " is not a zone of this document"
+              + UnknownName.hint(text, zones).orElse(""));
     }
     return text;
   }

@@ -53,9 +53,16 @@ public enum UnknownName {
    * @param advice replaces the question if no name is similar
    */
   public String text(String name, Collection<String> known, String advice) {
-    Optional<String> question = Suggestion.question(name, known.stream().sorted().toList());
-    return "there is no %s %s; %s"
-        .formatted(name().toLowerCase(Locale.ROOT), quoted(name), question.orElse(advice));
+    return "there is no %s %s%s"
+        .formatted(
+            name().toLowerCase(Locale.ROOT), quoted(name), hint(name, known).orElse("; " + advice));
+  }
+
+  /**
+   * Returns an end like {@code ; did you mean bulk?} for another text; empty if none is similar.
+   */
+  public static Optional<String> hint(String name, Collection<String> known) {
+    return Suggestion.question(name, known.stream().sorted().toList()).map("; "::concat);
   }
 
   /** Quotes a name whose ends would not be visible. */

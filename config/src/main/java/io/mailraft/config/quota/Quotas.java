@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -57,6 +58,11 @@ public final class Quotas {
    */
   public Quotas withStored(Function<String, Optional<Quota>> ofAccounts) {
     return new Quotas(accounts, senderDomains, ofAccounts);
+  }
+
+  /** Returns the keys of the entries of accounts, in the order of the document. */
+  public Set<String> accountNames() {
+    return accounts.keySet();
   }
 
   /** Returns the entries of sender domains by key, in the order of the document. */

@@ -51,6 +51,11 @@ class SenderRightsTest {
             }
 
             @Override
+            public List<String> names(Optional<String> owner) {
+              return List.copyOf(OWNERS.keySet());
+            }
+
+            @Override
             public boolean isEmpty() {
               return false;
             }

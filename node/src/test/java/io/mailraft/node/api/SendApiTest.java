@@ -110,7 +110,7 @@ class SendApiTest extends SendApiCase {
 
   @Test
   void a_suspended_account_is_refused_before_its_body_is_read() throws Exception {
-    Target shop = Target.newBuilder().setAccount("shop").build();
+    Target shop = Target.newBuilder().setAccount("shop:").build();
     SuspendRequest suspend =
         SuspendRequest.newBuilder().setTarget(shop).setAuthor("ann").setReason("test").build();
     assertThat(

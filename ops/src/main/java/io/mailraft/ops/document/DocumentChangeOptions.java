@@ -8,6 +8,7 @@ import io.mailraft.api.client.CurrentUser;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.BaseCommand;
 import io.mailraft.ops.command.ConsoleText;
+import io.mailraft.runtime.shell.ShellCommand;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,8 +37,8 @@ final class DocumentChangeOptions {
   @Option(
       names = "--force",
       description = {
-        "Apply the document even if it removes more than half of the zones, or if no live node can"
-            + " serve one of its zones."
+        "Apply the document even if it is probably a mistake: for example, if it removes more than"
+            + " half of the zones, or names an account that does not exist."
       })
   private boolean force;
 
@@ -149,7 +150,8 @@ final class DocumentChangeOptions {
               + response.getPreviousVersion()
               + " returns at "
               + ConsoleText.time(response.getConfirmUntilMillis())
-              + " unless you run: mailraft config confirm");
+              + " unless you run: "
+              + ShellCommand.of("mailraft config confirm %s", response.getVersion()));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.mailraft.ops.message;
 
+import io.grpc.MethodDescriptor;
 import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.AddSuppressionsResponse;
 import io.mailraft.api.admin.ListSuppressionsRequest;
@@ -43,7 +44,7 @@ import picocli.CommandLine.Parameters;
       "Manages the suppression list: addresses and domains to which no mail is sent. Deliveries to"
           + " them end as suppressed. A domain stands for all of its addresses, but not for its"
           + " subdomains.",
-      "Exit status: 0; 1 if an entry is invalid or missing; 2 if the command line or the file is"
+      "Exit status: 0; 1 if an entry is invalid or missing, or its account is unknown; 2 if the command line or the file is"
           + " invalid; 3 if the node cannot be reached."
     },
     synopsisSubcommandLabel = "COMMAND")
@@ -111,7 +112,10 @@ public final class SuppressionCommand extends AdminCommand {
 
   @Command(
       name = "add",
-      description = "Adds entries, or replaces those with the same address, account and list.")
+      description = {
+        "Adds entries, or replaces those with the same address, account and list.",
+        "A complaint or unsubscription is kept, and only gets a later end. To change it, remove it first."
+      })
   int add(
       @Parameters(paramLabel = "ADDRESS", arity = "1..*", description = "Addresses or domains.")
           List<String> addresses,
@@ -119,7 +123,7 @@ public final class SuppressionCommand extends AdminCommand {
       throws AdminException {
     Suppression entry = details.entry(this, CurrentUser.name());
     Changes changes = new Changes("added");
-    changes.add(lines(entry, addresses));
+    changes.add(lines(entry, addresses), false);
     return changes.finish();
   }
 
@@ -139,7 +143,7 @@ public final class SuppressionCommand extends AdminCommand {
               paramLabel = "FILE",
               description =
                   "Removes the addresses in a file, which has the format of \"import\"; - reads"
-                      + " standard input.")
+                      + " standard input. Complaints and unsubscriptions stay, unless only an import has added them, or the file is an export.")
           Optional<String> file,
       @Option(
               names = "--account",
@@ -164,13 +168,16 @@ public final class SuppressionCommand extends AdminCommand {
             .build();
     Changes changes = new Changes("removed");
     if (file.isPresent()) {
-      read(file.get(), entry, lines -> changes.remove(reason, lines));
+      read(
+          file.get(),
+          entry,
+          lines -> changes.remove(SuppressionsGrpc.getUndoImportMethod(), reason, lines));
     } else {
-      changes.remove(reason, lines(entry, addresses));
+      changes.remove(SuppressionsGrpc.getRemoveMethod(), reason, lines(entry, addresses));
     }
     int status = changes.finish();
     if (file.isPresent()) {
-      if (changes.changed == 0 && account.isEmpty()) {
+      if (changes.changed + changes.kept == 0 && account.isEmpty()) {
         err().println("To remove entries of an account, set --account.");
       }
     } else if (changes.invalid == 0 && !json()) {
@@ -235,7 +242,7 @@ public final class SuppressionCommand extends AdminCommand {
       description = {
         "Adds the entries of a file: CSV with the columns address, account, list, reason, source, since"
             + " and until, of which only address is required; or one address per line.",
-        "Invalid lines are skipped and printed. After a failure, the import can be repeated."
+        "Complaints and unsubscriptions on the list are kept. Invalid lines are skipped and printed. After a failure, the import can be repeated."
       })
   int importFile(
       @Parameters(
@@ -247,7 +254,7 @@ public final class SuppressionCommand extends AdminCommand {
       throws AdminException, IOException {
     Suppression entry = details.entry(this, "import by " + CurrentUser.name());
     Changes changes = new Changes("added");
-    read(file, entry, lines -> changes.add(lines));
+    read(file, entry, lines -> changes.add(lines, true));
     return changes.finish();
   }
 
@@ -255,31 +262,38 @@ public final class SuppressionCommand extends AdminCommand {
   private final class Changes {
     private final String verb;
     private long changed;
+    private long kept;
     private long invalid;
 
     Changes(String verb) {
       this.verb = verb;
     }
 
-    void add(List<SuppressionCsvReader.Line> lines) throws AdminException {
+    void add(List<SuppressionCsvReader.Line> lines, boolean imported) throws AdminException {
       List<SuppressionCsvReader.Line> valid = valid(lines);
-      AddSuppressionsRequest.Builder request = AddSuppressionsRequest.newBuilder();
+      AddSuppressionsRequest.Builder request =
+          AddSuppressionsRequest.newBuilder().setImported(imported);
       valid.forEach(line -> request.addEntries(line.entry()));
       AddSuppressionsResponse response = rpc(SuppressionsGrpc.getAddMethod(), request.build());
       note(response.getAdded());
+      kept += response.getKept();
       report(valid, response.getProblemsList());
     }
 
-    void remove(ReasonOption reason, List<SuppressionCsvReader.Line> lines) throws AdminException {
+    void remove(
+        MethodDescriptor<RemoveSuppressionsRequest, RemoveSuppressionsResponse> method,
+        ReasonOption reason,
+        List<SuppressionCsvReader.Line> lines)
+        throws AdminException {
       List<SuppressionCsvReader.Line> valid = valid(lines);
       RemoveSuppressionsRequest.Builder request =
           RemoveSuppressionsRequest.newBuilder().setReason(reason.text());
       // An exported file has the authors of the entries. The log needs the author of the removal.
       String author = CurrentUser.name();
       valid.forEach(line -> request.addEntries(line.entry().toBuilder().setSource(author)));
-      RemoveSuppressionsResponse response =
-          rpc(SuppressionsGrpc.getRemoveMethod(), request.build());
+      RemoveSuppressionsResponse response = rpc(method, request.build());
       note(response.getRemoved());
+      kept += response.getKept();
       report(valid, response.getProblemsList());
     }
 
@@ -321,14 +335,21 @@ public final class SuppressionCommand extends AdminCommand {
     int finish() {
       PrintWriter out = out();
       if (json()) {
-        out.println("{\"%s\": %d, \"invalid\": %d}".formatted(verb, changed, invalid));
+        out.println(
+            "{\"%s\": %d, \"kept\": %d, \"invalid\": %d}".formatted(verb, changed, kept, invalid));
       } else {
         out.println(changed + (changed == 1 ? " entry " : " entries ") + verb);
+        if (kept > 0) {
+          out.println(
+              kept
+                  + (kept == 1 ? " entry" : " entries")
+                  + " kept, because the recipient has complained or unsubscribed; see \"mailraft suppression show ADDRESS\"");
+        }
         if (invalid > 0) {
           out.println(invalid + (invalid == 1 ? " entry" : " entries") + " skipped as invalid");
         }
       }
-      return invalid > 0 || changed == 0 ? ExitStatus.FAILED : 0;
+      return invalid > 0 || changed + kept == 0 ? ExitStatus.FAILED : 0;
     }
   }
 

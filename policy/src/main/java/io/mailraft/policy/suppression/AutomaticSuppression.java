@@ -224,23 +224,18 @@ public final class AutomaticSuppression implements OutcomeSink {
    * @throws QueueException if the result is unknown after a timeout
    */
   public void add(List<Suppression> added) throws QueueException {
-    long now = clock.millis();
-    List<Suppression> missing =
-        added.stream()
-            .filter(entry -> list.find(entry).filter(present -> !present.hasEnded(now)).isEmpty())
-            .toList();
-    add(missing, Author.CLIENT);
+    add(added, Author.BOUNCE);
   }
 
-  private void add(List<Suppression> missing, Author author) throws QueueException {
-    Map<Integer, String> problems = list.add(missing, author).problems();
+  private void add(List<Suppression> added, Author author) throws QueueException {
+    Map<Integer, String> problems = list.add(added, author).problems();
     if (!problems.isEmpty()) {
       int first = Collections.min(problems.keySet());
       LOG.warn(
           "recipients not added to the suppression list count={} first={} account={} problem=\"{}\"",
           problems.size(),
-          missing.get(first).getAddress(),
-          AccountIds.name(missing.get(first).getAccount()),
+          added.get(first).getAddress(),
+          AccountIds.name(added.get(first).getAccount()),
           problems.get(first));
     }
   }

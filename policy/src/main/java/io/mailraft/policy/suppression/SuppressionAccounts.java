@@ -6,7 +6,6 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.auth.Authenticator;
-import java.util.List;
 
 /**
  * Converts between the names of accounts, which people and APIs use, and the ids in the suppression
@@ -43,17 +42,19 @@ public final class SuppressionAccounts {
 
   /** Returns the id for a name, or for a text that {@link #shown} has returned. */
   public String id(String name) {
-    if (name.endsWith(":")) {
-      return name.substring(0, name.length() - 1);
+    if (AccountIds.isMarked(name)) {
+      return AccountIds.withoutMark(name);
     }
     return name.isEmpty() || name.indexOf(':') >= 0 ? name : accounts.account(name).id();
   }
 
-  /** Returns entries of a request with the ids of their accounts. */
-  public List<Suppression> withIds(List<Suppression> entries) {
-    return entries.stream()
-        .map(entry -> entry.toBuilder().setAccount(id(entry.getAccount())).build())
-        .toList();
+  /**
+   * Returns the check of the names in one request.
+   *
+   * @param adds whether the request adds entries
+   */
+  public UnknownAccounts unknown(SuppressionList list, boolean adds) {
+    return new UnknownAccounts(accounts, list, adds);
   }
 
   /** Returns an entry with the name of its account. */

@@ -3,6 +3,7 @@ package io.mailraft.policy.suppression;
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.config.receiver.ReplyCategory;
+import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.ListNames;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -32,7 +33,7 @@ public record SuppressionEntry(
   private static final String FOR_LISTS = ", for ";
   private static final String REASON = ", reason: ";
 
-  /** Cause of a suppressed delivery. */
+  /** Cause of a suppressed delivery; the strongest one first. */
   public enum Cause {
     COMPLAINT,
     /** The recipient has unsubscribed, or the entry is for a list. */
@@ -65,7 +66,28 @@ public record SuppressionEntry(
   }
 
   private boolean hasReasonOfRecipient() {
-    return stored.getReason().equals(COMPLAINT) || stored.getReason().equals(UNSUBSCRIBED);
+    return isReasonOfRecipient(stored.getReason());
+  }
+
+  static boolean isReasonOfRecipient(String reason) {
+    return isSameReason(reason, COMPLAINT) || isSameReason(reason, UNSUBSCRIBED);
+  }
+
+  /** Returns whether the entry has a reason, in any case. */
+  public boolean hasReason(String reason) {
+    return isSameReason(stored.getReason(), reason);
+  }
+
+  private static boolean isSameReason(String one, String other) {
+    return AsciiCase.equal(one.strip(), other.strip());
+  }
+
+  /** Returns the cause of the deliveries that the entry suppresses. */
+  Cause cause() {
+    if (hasReason(COMPLAINT)) {
+      return Cause.COMPLAINT;
+    }
+    return isOptOut() ? Cause.UNSUBSCRIPTION : Cause.OTHER;
   }
 
   /**
@@ -85,7 +107,9 @@ public record SuppressionEntry(
       text.append(FOR_LISTS).append(list.equals(ListNames.ANY) ? "all lists" : "the list " + list);
     }
     if (!stored.getReason().isEmpty()) {
-      text.append(REASON).append(stored.getReason());
+      // causeOf reads the reason from this text.
+      String reason = stored.getReason();
+      text.append(REASON).append(hasReasonOfRecipient() ? AsciiCase.lower(reason.strip()) : reason);
     }
     if (!stored.getSource().isEmpty()) {
       text.append(", added by: ").append(stored.getSource());

@@ -32,7 +32,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -111,8 +110,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
 
   /** Origin of a change. */
   public enum Author {
-    /** An operator, an account or a bounce. */
+    /** An operator or an account. */
     CLIENT,
+    /** A receiver that does not know the address. The change keeps each entry that is in force. */
+    BOUNCE,
     /** An account that must keep the entries for complaints and unsubscriptions. */
     RESTRICTED_CLIENT,
     /** A recipient who has complained or unsubscribed. The change never shortens an entry. */
@@ -130,23 +131,31 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * Result of a request.
    *
    * @param count number of entries that were added or removed
+   * @param kept number of entries that stay although they were to be replaced or removed
    * @param problems why entries are invalid, are protected or exceed the limit, by their position
    *     in the request
    */
-  public record Changed(int count, Map<Integer, String> problems) {}
+  public record Changed(int count, int kept, Map<Integer, String> problems) {}
+
+  private enum Action {
+    ADD,
+    IMPORT,
+    REMOVE,
+    REMOVE_WITH_REASON,
+    UNDO_IMPORT;
+
+    boolean adds() {
+      return this == ADD || this == IMPORT;
+    }
+  }
 
   /**
    * Change of one entry.
    *
    * @param position position in the request
    * @param value empty to remove the entry
-   * @param onlyReason reason that the present entry must have; empty for any
    */
-  private record Edit(
-      int position,
-      String account,
-      Optional<StoredSuppression> value,
-      Optional<String> onlyReason) {}
+  private record Edit(int position, Suppression requested, Optional<StoredSuppression> value) {}
 
   /** Creates the list. It must be registered as listener of the store. */
   public SuppressionList(
@@ -189,7 +198,7 @@ public final class SuppressionList implements KeyValueTable.Listener {
         .filter(filter::mayContain)
         .flatMap(key -> get(key).stream())
         .filter(entry -> !entry.hasEnded(clock.millis()))
-        .reduce((first, next) -> next.isOptOut() && !first.isOptOut() ? next : first);
+        .reduce((first, next) -> next.cause().compareTo(first.cause()) < 0 ? next : first);
   }
 
   /** Returns the keys of the entries that would forbid a delivery, those for all mail first. */
@@ -291,6 +300,22 @@ public final class SuppressionList implements KeyValueTable.Listener {
     return found;
   }
 
+  /** Returns whether the account with an id has entries. */
+  boolean hasEntries(String account) {
+    return firstAccount(account + SEPARATOR).isPresent();
+  }
+
+  /** Returns the id of an account of the cluster that has or had a name, and that has entries. */
+  Optional<String> firstIdOf(String name) {
+    return firstAccount(AccountIds.of(name, ""));
+  }
+
+  private Optional<String> firstAccount(String prefix) {
+    return entries.list(NAMESPACE, prefix, "", 1).stream()
+        .map(row -> accountOf(row.key()))
+        .findFirst();
+  }
+
   /**
    * Returns entries by account and address, including those that have ended. A page of large
    * entries ends before the limit.
@@ -320,30 +345,32 @@ public final class SuppressionList implements KeyValueTable.Listener {
   }
 
   /**
-   * Adds entries, and replaces those with the same address, account and list. Invalid entries, and
-   * those beyond the limit of their account, are reported and do not affect the others.
+   * Adds entries, and replaces those with the same address, account and list, as far as {@link
+   * EntryReplacement} allows it. Invalid entries, and those beyond the limit of their account, are
+   * reported and do not affect the others.
    *
    * @throws QueueException if the result is unknown after a timeout; some entries may be stored
    */
   public Changed add(List<Suppression> added, Author author) throws QueueException {
-    return change(
-        "added",
-        added,
-        author,
-        false,
-        entry ->
-            Optional.of(
-                StoredSuppression.newBuilder()
-                    .setReason(entry.getReason())
-                    .setSource(entry.getSource())
-                    .setSinceMillis(
-                        entry.getSinceMillis() == 0 ? clock.millis() : entry.getSinceMillis())
-                    .setUntilMillis(entry.getUntilMillis())
-                    .setReported(author == Author.RECIPIENT)
-                    .setEventPending(
-                        author == Author.RECIPIENT
-                            && entry.getReason().equals(SuppressionEntry.UNSUBSCRIBED))
-                    .build()));
+    return change(Action.ADD, added, author);
+  }
+
+  /** Like {@link #add}, for the lines of a file that {@link #undoImport} can remove again. */
+  public Changed importLines(List<Suppression> lines, Author author) throws QueueException {
+    return change(Action.IMPORT, lines, author);
+  }
+
+  private StoredSuppression stored(Suppression entry, Action action, Author author) {
+    return StoredSuppression.newBuilder()
+        .setReason(entry.getReason())
+        .setSource(entry.getSource())
+        .setSinceMillis(entry.getSinceMillis() == 0 ? clock.millis() : entry.getSinceMillis())
+        .setUntilMillis(entry.getUntilMillis())
+        .setReported(author == Author.RECIPIENT)
+        .setEventPending(
+            author == Author.RECIPIENT && entry.getReason().equals(SuppressionEntry.UNSUBSCRIBED))
+        .setImported(action == Action.IMPORT)
+        .build();
   }
 
   /** Notes that the event about an unsubscription is stored, unless the entry has changed since. */
@@ -366,28 +393,29 @@ public final class SuppressionList implements KeyValueTable.Listener {
    * @throws QueueException if the result is unknown after a timeout; some entries may be removed
    */
   public Changed remove(List<Suppression> removed, Author author) throws QueueException {
-    return change("removed", removed, author, false, _ -> Optional.empty());
+    return change(Action.REMOVE, removed, author);
   }
 
   /** Like {@link #remove}, but keeps an entry that has another reason than the given one. */
   public Changed removeWithReason(List<Suppression> removed, Author author) throws QueueException {
-    return change("removed", removed, author, true, _ -> Optional.empty());
+    return change(Action.REMOVE_WITH_REASON, removed, author);
   }
 
-  private Changed change(
-      String verb,
-      List<Suppression> requested,
-      Author author,
-      boolean sameReason,
-      Function<Suppression, Optional<StoredSuppression>> value)
+  /** Like {@link #remove}, but keeps the complaints and unsubscriptions from other origins. */
+  public Changed undoImport(List<Suppression> lines, Author author) throws QueueException {
+    return change(Action.UNDO_IMPORT, lines, author);
+  }
+
+  private Changed change(Action action, List<Suppression> requested, Author author)
       throws QueueException {
     Map<Integer, String> problems = new TreeMap<>();
     Map<String, Edit> batch = new LinkedHashMap<>();
-    int changed = 0;
+    List<Changed> written = new ArrayList<>();
     int bytes = 0;
     for (int i = 0; i < requested.size(); i++) {
       Suppression entry = requested.get(i);
-      Optional<StoredSuppression> next = value.apply(entry);
+      Optional<StoredSuppression> next =
+          action.adds() ? Optional.of(stored(entry, action, author)) : Optional.empty();
       List<String> addresses = addresses(entry, next.isEmpty());
       Optional<String> problem =
           addresses.isEmpty()
@@ -400,29 +428,45 @@ public final class SuppressionList implements KeyValueTable.Listener {
         problems.put(i, problem.get());
         continue;
       }
-      Edit edit =
-          new Edit(
-              i, entry.getAccount(), next, Optional.of(entry.getReason()).filter(_ -> sameReason));
-      addresses.forEach(address -> batch.put(key(entry, address), edit));
+      Edit edit = new Edit(i, entry, next);
+      addresses.forEach(address -> batch.merge(key(entry, address), edit, this::combined));
       bytes += next.map(StoredSuppression::getSerializedSize).orElse(0);
       if (batch.size() >= WRITE_ENTRIES_MAX || bytes >= WRITE_BYTES_MAX) {
-        changed += write(batch, author, problems);
+        written.add(write(batch, action, author));
         batch.clear();
         bytes = 0;
       }
     }
-    changed += write(batch, author, problems);
+    written.add(write(batch, action, author));
+    written.forEach(part -> problems.putAll(part.problems()));
+    int changed = written.stream().mapToInt(Changed::count).sum();
     if (changed > 0) {
       Suppression first = requested.getFirst();
       LOG.info(
           "suppression list: entries {} count={} first={} account={} by=\"{}\"",
-          verb,
+          action.adds() ? "added" : "removed",
           changed,
           first.getAddress(),
           AccountIds.name(first.getAccount()),
           first.getSource());
     }
-    return new Changed(changed, problems);
+    return new Changed(changed, written.stream().mapToInt(Changed::kept).sum(), problems);
+  }
+
+  /** Returns the edit for two entries of one request that have the same key. */
+  private Edit combined(Edit first, Edit second) {
+    if (first.value().isEmpty() || second.value().isEmpty()) {
+      return second;
+    }
+    StoredSuppression next = second.value().get();
+    SuppressionEntry earlier =
+        new SuppressionEntry("", "", first.requested().getList(), first.value().get());
+    StoredSuppression value =
+        EntryReplacement.byClient(earlier, next, second.requested(), clock.millis()).value();
+    return new Edit(
+        second.position(),
+        second.requested(),
+        Optional.of(value.toBuilder().setImported(next.getImported()).build()));
   }
 
   /** Returns the stored addresses that a change concerns; none if the entry is invalid. */
@@ -514,55 +558,63 @@ public final class SuppressionList implements KeyValueTable.Listener {
         : Optional.empty();
   }
 
-  /**
-   * Writes or deletes entries, and returns how many there were to write or delete.
-   *
-   * @param problems receives the entries that are protected or exceed the limit of their account
-   */
-  private int write(Map<String, Edit> batch, Author author, Map<Integer, String> problems)
+  private Changed write(Map<String, Edit> batch, Action action, Author author)
       throws QueueException {
-    if (batch.isEmpty()) {
-      return 0;
+    Write write = new Write(action, author);
+    if (!batch.isEmpty()) {
+      lockWriter();
+      try {
+        entries.commit(() -> write.changes(batch));
+      } finally {
+        writer.unlock();
+      }
     }
-    lockWriter();
-    Map<Integer, String> refused = new HashMap<>();
-    List<EntryChange> writes = new ArrayList<>();
-    try {
-      entries.commit(() -> {
-        Counts counts = new Counts();
-        refused.clear();
-        writes.clear();
-        writes.addAll(changes(batch, author, counts, refused));
-        return writes.isEmpty() ? List.of() : counts.with(writes);
-      });
-    } finally {
-      writer.unlock();
-    }
-    problems.putAll(refused);
-    return writes.size();
+    return new Changed(write.changed, write.kept, write.refused);
   }
 
-  private List<EntryChange> changes(
-      Map<String, Edit> batch, Author author, Counts counts, Map<Integer, String> refused) {
-    SuppressionSettings limits = settings.get();
-    long now = clock.millis();
-    List<EntryChange> writes = new ArrayList<>(batch.size());
-    batch.forEach((key, edit) -> {
-      Optional<Row<StoredSuppression>> row = entries.get(NAMESPACE, key);
-      if (edit.onlyReason().isPresent()
-          && !edit.onlyReason().equals(row.map(found -> found.value().getReason()))) {
-        return;
-      }
-      long revision = row.map(Row::revision).orElse(0L);
-      int added = (edit.value().isPresent() ? 1 : 0) - (row.isPresent() ? 1 : 0);
-      boolean forAll = edit.account().equals(ALL_ACCOUNTS);
+  /** Write of one batch. It begins again if another node has changed one of its entries. */
+  private final class Write {
+    private final Action action;
+    private final Author author;
+    private final Map<Integer, String> refused = new HashMap<>();
+    private final List<EntryChange> writes = new ArrayList<>();
+    private Counts counts = new Counts();
+    private int changed;
+    private int kept;
+
+    Write(Action action, Author author) {
+      this.action = action;
+      this.author = author;
+    }
+
+    List<EntryChange> changes(Map<String, Edit> batch) {
+      refused.clear();
+      writes.clear();
+      counts = new Counts();
+      changed = 0;
+      kept = 0;
+      long now = clock.millis();
+      SuppressionSettings limits = settings.get();
+      batch.forEach((key, edit) -> {
+        Optional<Row<StoredSuppression>> row = entries.get(NAMESPACE, key);
+        if (row.isEmpty()) {
+          edit.value().ifPresent(value -> create(key, edit, value, limits));
+        } else if (action != Action.REMOVE_WITH_REASON
+            || entry(row.get()).hasReason(edit.requested().getReason())) {
+          change(row.get(), edit, now);
+        }
+      });
+      return writes.isEmpty() ? List.of() : counts.with(writes);
+    }
+
+    private void create(
+        String key, Edit edit, StoredSuppression value, SuppressionSettings limits) {
+      String account = edit.requested().getAccount();
+      boolean forAll = account.equals(ALL_ACCOUNTS);
       long limit =
           (long) (author == Author.RECIPIENT ? RECIPIENTS_LIMIT_FACTOR : 1)
               * (forAll ? limits.maxEntriesForAllMail() : limits.maxEntriesPerAccount());
-      if (author == Author.RESTRICTED_CLIENT
-          && row.filter(found -> entry(found).isByRecipient(now)).isPresent()) {
-        refused.put(edit.position(), PROTECTED);
-      } else if (added > 0 && counts.of(edit.account()) >= limit) {
+      if (counts.of(account) >= limit) {
         refused.put(
             edit.position(),
             "exceeds the limit of %d entries %s; remove entries, or raise suppression.%s"
@@ -570,40 +622,49 @@ public final class SuppressionList implements KeyValueTable.Listener {
                     limit,
                     forAll ? "for all mail" : "of the account",
                     forAll ? "maxEntriesForAllMail" : "maxEntriesPerAccount"));
-      } else if (author == Author.RECIPIENT && row.isPresent()) {
-        edit.value()
-            .flatMap(next -> strengthened(entry(row.get()), next, now))
-            .ifPresent(next -> writes.add(NAMESPACE.put(key, next, revision)));
-      } else if (row.isPresent() || edit.value().isPresent()) {
-        counts.add(edit.account(), added);
-        writes.add(
-            edit.value().isPresent()
-                ? NAMESPACE.put(key, edit.value().get(), revision)
-                : NAMESPACE.delete(key, revision));
+      } else {
+        counts.add(account, 1);
+        writes.add(NAMESPACE.put(key, value, 0));
+        changed++;
       }
-    });
-    return writes;
-  }
-
-  /**
-   * Returns the value for an address that has an entry when its recipient complains or
-   * unsubscribes; empty if the entry stays. An entry with another reason is replaced, because the
-   * account could remove it.
-   */
-  private static Optional<StoredSuppression> strengthened(
-      SuppressionEntry present, StoredSuppression next, long nowMillis) {
-    long until = present.stored().getUntilMillis();
-    boolean endsLater =
-        until == 0 || (next.getUntilMillis() != 0 && until >= next.getUntilMillis());
-    // A client can write any source, also that of a complaint which it expects.
-    boolean repeated =
-        present.stored().getReported()
-            && next.getUntilMillis() != 0
-            && present.stored().getSource().equals(next.getSource());
-    if (present.isByRecipient(nowMillis) && (endsLater || repeated)) {
-      return Optional.empty();
     }
-    return Optional.of(endsLater ? next.toBuilder().setUntilMillis(until).build() : next);
+
+    private void change(Row<StoredSuppression> row, Edit edit, long now) {
+      SuppressionEntry present = entry(row);
+      if (author == Author.RESTRICTED_CLIENT && present.isByRecipient(now)) {
+        refused.put(edit.position(), PROTECTED);
+      } else if (edit.value().isPresent()) {
+        replace(row, replacement(present, edit, now));
+      } else if (action == Action.UNDO_IMPORT
+          && !EntryReplacement.isRemovableBy(present, edit.requested(), now)) {
+        kept++;
+      } else {
+        counts.add(present.account(), -1);
+        writes.add(row.deletion());
+        changed++;
+      }
+    }
+
+    private EntryReplacement replacement(SuppressionEntry present, Edit edit, long now) {
+      StoredSuppression next = edit.value().orElseThrow();
+      return switch (author) {
+        case CLIENT, RESTRICTED_CLIENT ->
+            EntryReplacement.byClient(present, next, edit.requested(), now);
+        case BOUNCE -> EntryReplacement.byBounce(present, next, now);
+        case RECIPIENT -> EntryReplacement.byRecipient(present, next, now);
+      };
+    }
+
+    private void replace(Row<StoredSuppression> row, EntryReplacement result) {
+      if (result.isKept()) {
+        kept++;
+      } else {
+        changed++;
+      }
+      if (!result.value().equals(row.value())) {
+        writes.add(NAMESPACE.put(row.key(), result.value(), row.revision()));
+      }
+    }
   }
 
   private void lockWriter() throws QueueException {

@@ -110,7 +110,7 @@ class SuppressionListTest {
     assertThat(list.covering("a..b@old.example").orElseThrow()).hasSize(1);
 
     assertThat(list.remove(typed.stream().map(text -> entry(text)).toList(), Author.CLIENT))
-        .isEqualTo(new SuppressionList.Changed(typed.size(), Map.of()));
+        .isEqualTo(new SuppressionList.Changed(typed.size(), 0, Map.of()));
     assertThat(find("", "\"a..b\"@old.example")).isEmpty();
   }
 
@@ -418,6 +418,42 @@ class SuppressionListTest {
 
   private static Envelope.Builder from(String account) {
     return Envelope.newBuilder().setUser(account);
+  }
+
+  @Test
+  void neither_a_bounce_nor_an_unsubscription_weakens_a_complaint() throws Exception {
+    Suppression complaint =
+        entry("ada@weak.example").toBuilder()
+            .setReason(SuppressionEntry.COMPLAINT)
+            .setUntilMillis(System.currentTimeMillis() + 3_600_000)
+            .build();
+    var _ = list.importLines(List.of(complaint), Author.CLIENT);
+    assertThat(list.add(List.of(entry("ada@weak.example")), Author.BOUNCE).kept()).isEqualTo(1);
+    Suppression left =
+        entry("ada@weak.example").toBuilder().setReason(SuppressionEntry.UNSUBSCRIBED).build();
+    var _ = list.add(List.of(left), Author.RECIPIENT);
+    assertThat(list.undoImport(List.of(complaint), Author.CLIENT).kept()).isEqualTo(1);
+    StoredSuppression stored = list.find(complaint).orElseThrow().stored();
+    assertThat(stored.getReason()).isEqualTo(SuppressionEntry.COMPLAINT);
+    assertThat(stored.getUntilMillis()).isZero();
+  }
+
+  @Test
+  void a_complaint_stays_if_another_node_adds_the_address_at_the_same_time() throws Exception {
+    SuppressionList other =
+        new SuppressionList(
+            queue.entries(), () -> SuppressionSettings.NONE, InstantSource.system());
+    try (ExecutorService nodes = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < 20; i++) {
+        Suppression plain = entry(i + "@race.example");
+        Suppression complaint = plain.toBuilder().setReason(SuppressionEntry.COMPLAINT).build();
+        Future<?> first = nodes.submit(() -> list.add(List.of(complaint), Author.RECIPIENT));
+        var _ = other.add(List.of(plain), i % 2 == 0 ? Author.CLIENT : Author.BOUNCE);
+        first.get();
+        assertThat(list.find(plain).orElseThrow().stored().getReason())
+            .isEqualTo(SuppressionEntry.COMPLAINT);
+      }
+    }
   }
 
   @Test

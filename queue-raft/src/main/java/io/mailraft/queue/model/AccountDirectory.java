@@ -16,16 +16,22 @@ import java.util.function.Function;
  * @param quota returns the quota that is stored with the account with an id
  * @param ownZone returns the own zone of the account with an id
  * @param isRead returns whether this node has read the accounts
+ * @param names for refusals of unknown names; unlike the functions, it can block
  */
 public record AccountDirectory(
     Function<String, Optional<String>> idOfName,
     Function<String, Optional<Quota>> quota,
     Function<String, Optional<String>> ownZone,
-    BooleanSupplier isRead) {
+    BooleanSupplier isRead,
+    NameRegistry names) {
   /** Directory of a cluster without accounts. */
   public static final AccountDirectory NONE =
       new AccountDirectory(
-          _ -> Optional.empty(), _ -> Optional.empty(), _ -> Optional.empty(), () -> true);
+          _ -> Optional.empty(),
+          _ -> Optional.empty(),
+          _ -> Optional.empty(),
+          () -> true,
+          NameRegistry.OPEN);
 
   /**
    * Returns whether only an operator can move mail of the account with an id out of a zone. This

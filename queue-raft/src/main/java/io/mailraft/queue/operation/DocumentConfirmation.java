@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The entry of the key-value store is written before the document, so a crash in between leaves
  * an entry without effect, never a document without a deadline. A rollback first marks the entry.
- * Therefore a confirmation is either refused, or it prevents the rollback.
+ * Therefore a confirmation is either refused, or it prevents the rollback. There is only one entry,
+ * so a change that has written it excludes other changes with a deadline for some seconds.
  */
 public final class DocumentConfirmation {
   /** Author of rollbacks in the history. */
@@ -42,6 +43,9 @@ public final class DocumentConfirmation {
   private static final String KEY = "confirmation";
   private static final String FALLBACK_ZONE = "default";
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
+  /** Longer than a change takes from the write of its entry to that of its document. */
+  private static final Duration CHANGE_TIME = Duration.ofSeconds(15);
 
   private final KeyValueStore entries;
   private final ClusterDocuments documents;
@@ -70,6 +74,15 @@ public final class DocumentConfirmation {
       return row.writtenMillis() + stored.getWithinMillis();
     }
 
+    private Pending pending() {
+      return new Pending(stored.getVersion(), stored.getPrevious(), untilMillis());
+    }
+
+    private boolean isFor(ClusterDocuments.Change change) {
+      return stored.getPrevious() == change.expectedVersion()
+          && sha256(change.yaml()).equals(stored.getYamlSha256());
+    }
+
     private boolean concerns(ClusterDocument document) {
       return document.version() == stored.getVersion()
           && sha256(document.yaml()).equals(stored.getYamlSha256());
@@ -82,20 +95,25 @@ public final class DocumentConfirmation {
 
   /** Returns the confirmation for which the current version waits; empty if it waits for none. */
   public Optional<Pending> pending() {
-    return entry()
-        .filter(entry -> entry.concerns(documents.present()))
-        .map(entry ->
-            new Pending(
-                entry.stored().getVersion(), entry.stored().getPrevious(), entry.untilMillis()));
+    return entry().filter(entry -> entry.concerns(documents.present())).map(Entry::pending);
   }
 
   /**
    * Sets the deadline for a change that is about to be applied.
    *
-   * @throws QueueException if another change waits for its confirmation, or if the result is
-   *     unknown
+   * @return false if another change came first, whose deadline must stay
+   * @throws QueueException if the result is unknown
    */
-  public void begin(ClusterDocuments.Change change, Duration within) throws QueueException {
+  public boolean begin(ClusterDocuments.Change change, Duration within) throws QueueException {
+    // The entry is read first. The write then fails if another change has begun since.
+    Optional<Entry> other = entry();
+    ClusterDocument present = documents.present();
+    if (present.version() != change.expectedVersion()
+        || other
+            .filter(entry -> entry.concerns(present) || isInProgress(entry, change))
+            .isPresent()) {
+      return false;
+    }
     StoredConfirmation stored =
         StoredConfirmation.newBuilder()
             .setVersion(change.expectedVersion() + 1)
@@ -103,23 +121,56 @@ public final class DocumentConfirmation {
             .setYamlSha256(sha256(change.yaml()))
             .setWithinMillis(within.toMillis())
             .build();
-    if (!write(NAMESPACE.put(KEY, stored, entries.revision(NAMESPACE, KEY)))) {
-      throw new QueueException(
-          QueueException.Reason.BUSY, "another change of the cluster document is in progress");
+    return write(NAMESPACE.put(KEY, stored, other.map(entry -> entry.row().revision()).orElse(0L)));
+  }
+
+  private boolean isInProgress(Entry entry, ClusterDocuments.Change change) {
+    return entry.stored().getPrevious() == change.expectedVersion()
+        && clock.millis() < entry.row().writtenMillis() + CHANGE_TIME.toMillis();
+  }
+
+  /**
+   * Removes the deadline that a failed change with the same text has left, because it would roll
+   * back this change.
+   *
+   * @return false if another change with this text came first
+   * @throws QueueException if the result is unknown
+   */
+  public boolean beginWithoutDeadline(ClusterDocuments.Change change) throws QueueException {
+    Optional<Entry> same = entry().filter(entry -> entry.isFor(change));
+    return same.isEmpty()
+        || (!isInProgress(same.get(), change)
+            && documents.present().version() == change.expectedVersion()
+            && write(same.get().row().deletion()));
+  }
+
+  /**
+   * Removes the deadline of a change that was refused after {@link #begin}. The change that came
+   * first can have the same text.
+   *
+   * @throws QueueException if the result is unknown
+   */
+  public void abandon(ClusterDocuments.Change change) throws QueueException {
+    Optional<Entry> own = entry().filter(entry -> entry.isFor(change));
+    if (own.isPresent()) {
+      var _ = write(own.get().row().deletion());
     }
   }
 
   /**
-   * Confirms the current version.
+   * Confirms a version.
    *
-   * @return the version; empty if none waits for a confirmation, or if its rollback has begun
+   * @return empty if it does not wait for a confirmation, or if its rollback has begun
    * @throws QueueException if the result is unknown
    */
-  public Optional<Pending> confirm() throws QueueException {
-    Optional<Pending> pending = pending();
-    Optional<Entry> entry = entry().filter(found -> !found.stored().getRollingBack());
-    return pending.isPresent() && entry.isPresent() && write(entry.get().row().deletion())
-        ? pending
+  public Optional<Pending> confirm(long version) throws QueueException {
+    Optional<Entry> entry =
+        entry()
+            .filter(found -> found.stored().getVersion() == version)
+            .filter(found -> found.concerns(documents.present()))
+            .filter(found -> !found.stored().getRollingBack());
+    return entry.isPresent() && write(entry.get().row().deletion())
+        ? entry.map(Entry::pending)
         : Optional.empty();
   }
 

@@ -19,16 +19,20 @@ import io.mailraft.queue.shard.TimelineReader;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
+import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.queue.store.ReadView;
+import io.mailraft.runtime.flow.Sender;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -294,6 +298,17 @@ public final class QueueBrowser {
       zones.forEach((zone, counts) -> sum.merge(zone, counts, DeliveryCounts::plus));
     }
     return sum;
+  }
+
+  /** Returns the senders of all open deliveries, whatever the filter is. Reads all lanes. */
+  public Set<Sender> senders() {
+    Set<Sender> senders = new HashSet<>();
+    for (Shard shard : readableShards()) {
+      rows(shard)
+          .forEachLane(
+              ShardKeys.FIRST, ShardKeys.end(), (lane, _) -> senders.add(lane.flow().sender()));
+    }
+    return senders;
   }
 
   /** Returns the shards for counts, which must also work while no replica of a shard answers. */

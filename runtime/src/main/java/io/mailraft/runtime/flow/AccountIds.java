@@ -45,6 +45,19 @@ public final class AccountIds {
     return colon < 0 ? id : id.substring(0, colon);
   }
 
+  /**
+   * Returns whether a name ends with a colon, as {@link #exact} writes it. Operators mark a name in
+   * this way if the cluster cannot list it, like that of a user of a trusted client.
+   */
+  public static boolean isMarked(String name) {
+    return name.endsWith(":");
+  }
+
+  /** Returns a name without the colon of {@link #isMarked}. */
+  public static String withoutMark(String name) {
+    return isMarked(name) ? name.substring(0, name.length() - 1) : name;
+  }
+
   /** Returns an id in a form that no name has: an id without a colon gets one at its end. */
   public static String exact(String id) {
     return id.indexOf(':') < 0 ? id + ':' : id;

@@ -28,6 +28,11 @@ public interface DomainOwners {
         public boolean hasHadDomain(String accountId) {
           return false;
         }
+
+        @Override
+        public List<String> names(Optional<String> owner) {
+          return List.of();
+        }
       };
 
   /**
@@ -67,4 +72,11 @@ public interface DomainOwners {
    * domains.
    */
   boolean hasHadDomain(String accountId);
+
+  /**
+   * Returns the names of the domains, without removed ones.
+   *
+   * @param owner id of an account; empty for all domains
+   */
+  List<String> names(Optional<String> owner);
 }

@@ -206,14 +206,14 @@ public final class Authenticator implements AutoCloseable {
 
   /**
    * Returns whether an account can have a name. If a hook checks logins, each name is possible,
-   * because a hook cannot list its accounts.
+   * because a hook cannot list its accounts, except for another case of a known name.
    */
   public boolean mayExist(String name) {
     return cluster.find(name).isPresent()
         || isInUsersFile(name)
         || !isReady()
         || !plugins.isReady()
-        || plugins.exist();
+        || (plugins.exist() && accounts().noneMatch(known -> known.name().equalsIgnoreCase(name)));
   }
 
   /** Returns whether the users file has an account, which one of the cluster may hide. */
@@ -603,7 +603,8 @@ public final class Authenticator implements AutoCloseable {
         name -> cluster.find(name).map(found -> found.account().id()),
         id -> policy(id).quota(),
         id -> policy(id).ownZone(),
-        cluster::isReady);
+        cluster::isReady,
+        new RegisteredNames(this, () -> domains));
   }
 
   /** Returns the id for a name; empty if no account has it, and no hook could return it. */

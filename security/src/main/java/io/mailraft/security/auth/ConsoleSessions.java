@@ -13,6 +13,7 @@ import io.mailraft.config.document.ConsoleSettings;
 import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
 import io.mailraft.config.document.CurrentSettings;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
@@ -147,8 +148,23 @@ public final class ConsoleSessions {
     Account account =
         authenticator
             .find(name)
-            .orElseThrow(() -> new AccountException(Reason.UNKNOWN, "there is no account " + name));
+            .orElseThrow(() ->
+                new AccountException(
+                    Reason.UNKNOWN, UnknownName.ACCOUNT.text(name, authenticator.names())));
     return createLogin(session(account));
+  }
+
+  /**
+   * Checks the name in a request that has found nothing.
+   *
+   * @param name empty for no account
+   * @throws AccountException if no account can have this name
+   */
+  public void checkAccount(String name) throws AccountException {
+    if (!name.isEmpty() && !authenticator.mayExist(name)) {
+      throw new AccountException(
+          Reason.UNKNOWN, UnknownName.ACCOUNT.text(name, authenticator.names()));
+    }
   }
 
   private Token createLogin(StoredSession session) throws QueueException {

@@ -166,6 +166,11 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
     return caches.owners.get(accountId);
   }
 
+  @Override
+  public List<String> names(Optional<String> owner) {
+    return owner.map(id -> ofAccount(id).map(Domain::name)).orElseGet(this::names).toList();
+  }
+
   /** Returns whether a name is the domain for the return paths of an active domain. */
   public boolean isReturnPathDomain(String name) {
     return covering(name).stream()

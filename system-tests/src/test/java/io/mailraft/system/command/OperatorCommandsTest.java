@@ -171,8 +171,7 @@ class OperatorCommandsTest {
         .isEqualTo("Zone stuck was not suspended\n");
     CommandResult unknown = run.command(one, "suspend", "--zone", "nowhere", "--reason", "test");
     assertThat(unknown.status()).isEqualTo(1);
-    assertThat(unknown.text())
-        .startsWith("unknown zone 'nowhere'; the cluster has the zones bulk, ");
+    assertThat(unknown.text()).startsWith("there is no zone nowhere; the zones are bulk, ");
   }
 
   @Test

@@ -136,7 +136,9 @@ class TrafficTest {
     assertThat(mailraft("send", "a@ok.example\r\nBcc: b@ok.example").status()).isEqualTo(2);
     assertThat(mailraft("send", "a@ok.example", "--subject", "x\r\nBcc: b").status()).isEqualTo(2);
     assertThat(mailraft("send", "a@ok.example", "--zone", "absent"))
-        .isEqualTo(new Output(2, "unknown zone 'absent'\n"));
+        .matches(output -> output.status() == 2)
+        .asString()
+        .contains("there is no zone absent; the zones are ");
   }
 
   @Test

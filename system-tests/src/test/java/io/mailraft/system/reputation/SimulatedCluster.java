@@ -88,7 +88,7 @@ final class SimulatedCluster implements AutoCloseable {
           () -> {
             try {
               GetStatisticsRequest request =
-                  GetStatisticsRequest.newBuilder().setZone("none").build();
+                  GetStatisticsRequest.newBuilder().setZone("default").build();
               return client(node)
                       .call(StatisticsGrpc.getGetStatisticsMethod(), request, TIMEOUT)
                       .getToMillis()

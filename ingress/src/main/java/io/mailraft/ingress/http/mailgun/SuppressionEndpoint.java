@@ -42,7 +42,7 @@ record SuppressionEndpoint(SuppressionAccess access, boolean trusted, String rea
     List<Suppression> entries =
         access.list().covering(address, account).orElse(List.of()).stream()
             .filter(entry -> entry.address().contains("@"))
-            .filter(entry -> entry.stored().getReason().equals(reason))
+            .filter(entry -> entry.hasReason(reason))
             .map(entry -> entry.toProto().toBuilder().setSource(source).build())
             .toList();
     SuppressionList.Changed changed = access.removeWithReason(exchange, entries);

@@ -10,6 +10,7 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
+import io.mailraft.queue.KnownNames;
 import io.mailraft.queue.QueueMessages;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
@@ -140,6 +141,11 @@ public final class QueueAccess {
   /** Returns the owners whose mail the client may read. */
   public OwnerFilter readable(HttpCall exchange) throws ApiException {
     return filter(exchange, AccessRight.READ);
+  }
+
+  /** Returns the checks of names. Their hints are only for clients that {@link #readsAll}. */
+  public KnownNames names(LongReads.Read read) {
+    return queue.names(read);
   }
 
   /** Returns estimates of waiting times for the messages that the client may read. */

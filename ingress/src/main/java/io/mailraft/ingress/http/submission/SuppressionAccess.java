@@ -10,6 +10,7 @@ import io.mailraft.mail.InputException;
 import io.mailraft.policy.suppression.SuppressionAccounts;
 import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.policy.suppression.SuppressionList;
+import io.mailraft.policy.suppression.UnknownAccounts;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.account.Account;
@@ -100,6 +101,25 @@ public final class SuppressionAccess {
       throws QueueException {
     audit(exchange, "add suppressions", entries);
     return list.add(entries, author(exchange));
+  }
+
+  /** See {@link SuppressionList#importLines}. */
+  public SuppressionList.Changed importLines(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "add suppressions", entries);
+    return list.importLines(entries, author(exchange));
+  }
+
+  /** See {@link SuppressionList#undoImport}. */
+  public SuppressionList.Changed undoImport(HttpCall exchange, List<Suppression> entries)
+      throws QueueException {
+    audit(exchange, "remove suppressions", entries);
+    return list.undoImport(entries, author(exchange));
+  }
+
+  /** Returns a check of accounts, for a client that may access their entries. */
+  public UnknownAccounts unknownAccounts(boolean adds) {
+    return names.unknown(list, adds);
   }
 
   /** Removes entries that the client may write. */

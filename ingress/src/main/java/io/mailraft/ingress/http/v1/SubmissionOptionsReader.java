@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.v1;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonToken;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
@@ -24,6 +25,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -214,8 +216,14 @@ final class SubmissionOptionsReader implements ApiFieldReader {
     if (!client.trusted()) {
       throw reader.invalid("this client may not choose the zone; see http.trustRouting");
     }
-    if (!zones.get().contains(name) || !isOpen(name)) {
-      throw reader.invalid("unknown zone " + InputException.quoted(name));
+    Predicate<String> open = openZones();
+    if (!zones.get().contains(name) || !open.test(name)) {
+      List<String> usable =
+          zones.get().stream().filter(open.and(client.rights().limits()::allowsZone)).toList();
+      throw reader.invalid(
+          "unknown zone "
+              + InputException.quoted(name)
+              + UnknownName.hint(name, usable).orElse(""));
     }
     Optional<String> own = client.rights().limits().policy().ownZone();
     if (own.isPresent() && !own.get().equals(name)) {
@@ -225,9 +233,9 @@ final class SubmissionOptionsReader implements ApiFieldReader {
   }
 
   /** The error must not reveal the zones of other accounts. */
-  private boolean isOpen(String name) throws IOException {
+  private Predicate<String> openZones() throws IOException {
     try {
-      return client.rights().openZones().test(name);
+      return client.rights().openZones();
     } catch (QueueException e) {
       throw new QueueIOException(e);
     }

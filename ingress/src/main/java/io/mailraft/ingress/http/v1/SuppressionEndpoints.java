@@ -21,6 +21,7 @@ import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.policy.suppression.SuppressionList;
+import io.mailraft.policy.suppression.UnknownAccounts;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.json.Json;
@@ -66,13 +67,45 @@ final class SuppressionEndpoints {
   void list(HttpCall exchange) throws IOException {
     QueryParameters parameters =
         QueryParameters.of(exchange, "address", "account", "cursor", "limit");
-    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    Optional<String> account = readable(exchange, parameters);
     Optional<String> address = parameters.filter("address");
     SuppressionList.Page page =
         address.isPresent()
             ? new SuppressionList.Page(covering(address.get(), account), "")
             : access.list().list(account, cursor(parameters), parameters.limit());
     write(exchange, page);
+  }
+
+  private Optional<String> readable(HttpCall exchange, QueryParameters parameters)
+      throws IOException {
+    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    if (parameters.text("cursor").isEmpty()) {
+      checkAccount(exchange, parameters, false);
+    }
+    return account;
+  }
+
+  /** Call this after the check of the client's rights, because the hint names an account. */
+  private void checkAccount(HttpCall exchange, QueryParameters parameters, boolean adds)
+      throws InputException {
+    Optional<String> refusal = unknown(exchange, parameters.text("account"), adds);
+    if (refusal.isPresent()) {
+      throw QueryParameters.invalid("account", "is unknown: " + refusal.get());
+    }
+  }
+
+  private Optional<String> unknown(HttpCall exchange, Optional<String> name, boolean adds) {
+    return name.filter(text -> !text.equals(SuppressionCsvWriter.ALL_ACCOUNTS))
+        .filter(text -> !isOwn(exchange, text))
+        .flatMap(access.unknownAccounts(adds)::refusal);
+  }
+
+  /** The client's own account exists, also if a hook or single sign-on has named it. */
+  private static boolean isOwn(HttpCall exchange, String name) {
+    return exchange
+        .account()
+        .filter(own -> own.name().equals(name) || own.id().equals(name))
+        .isPresent();
   }
 
   private void write(HttpCall exchange, SuppressionList.Page page) throws IOException {
@@ -93,7 +126,7 @@ final class SuppressionEndpoints {
 
   void show(HttpCall exchange) throws IOException {
     QueryParameters parameters = QueryParameters.of(exchange, "account");
-    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    Optional<String> account = readable(exchange, parameters);
     String address = exchange.path("address");
     List<SuppressionEntry> entries = covering(address, account);
     if (entries.isEmpty()) {
@@ -123,6 +156,11 @@ final class SuppressionEndpoints {
 
   private static void write(JsonGenerator json, Suppression entry) throws IOException {
     json.writeStartObject();
+    writeFields(json, entry);
+    json.writeEndObject();
+  }
+
+  private static void writeFields(JsonGenerator json, Suppression entry) throws IOException {
     json.writeStringField("address", entry.getAddress());
     json.writeStringField(
         "account",
@@ -136,7 +174,6 @@ final class SuppressionEndpoints {
     if (entry.getUntilMillis() > 0) {
       json.writeStringField("until", time(entry.getUntilMillis()));
     }
-    json.writeEndObject();
   }
 
   private static String time(long millis) {
@@ -178,6 +215,10 @@ final class SuppressionEndpoints {
       reader.end();
     }
     entry.setAccount(access.writable(exchange, account));
+    Optional<String> unknown = unknown(exchange, account, true);
+    if (unknown.isPresent()) {
+      throw InputException.field("account", "is unknown: " + unknown.get());
+    }
     if (entry.getSource().isEmpty()) {
       entry.setSource(SuppressionAccess.source(exchange, context.trusted()));
     }
@@ -185,7 +226,16 @@ final class SuppressionEndpoints {
     SuppressionAccess.refuseProtected(changed, entry.getAddress());
     refuseInvalid(changed, "address", entry.getAddress());
     SuppressionEntry stored = access.list().find(entry.build()).orElseThrow();
-    exchange.json(HttpStatus.OK, json -> write(json, access.shown(stored)));
+    exchange.json(
+        HttpStatus.OK,
+        json -> {
+          json.writeStartObject();
+          writeFields(json, access.shown(stored));
+          if (changed.kept() > 0) {
+            json.writeBooleanField("kept", true);
+          }
+          json.writeEndObject();
+        });
   }
 
   private static long millis(JsonReader reader, String text) throws InputException {
@@ -223,22 +273,25 @@ final class SuppressionEndpoints {
                     .build()));
     SuppressionAccess.refuseProtected(changed, address);
     if (changed.count() == 0) {
+      Optional<String> unknown = unknown(exchange, parameters.text("account"), false);
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
-          InputException.quoted(address)
-              + " is not on the suppression list "
-              + (account.isEmpty() ? "for all mail" : "of account " + AccountIds.name(account))
-              + (list.isEmpty()
-                  ? "; to remove an entry of a list, set the parameter list"
-                  : " for the list " + InputException.quoted(list)));
+          unknown.isPresent()
+              ? unknown.get()
+              : InputException.quoted(address)
+                  + " is not on the suppression list "
+                  + (account.isEmpty() ? "for all mail" : "of account " + AccountIds.name(account))
+                  + (list.isEmpty()
+                      ? "; to remove an entry of a list, set the parameter list"
+                      : " for the list " + InputException.quoted(list)));
     }
     exchange.json(HttpStatus.OK, Json.of(Map.of("removed", changed.count())));
   }
 
   void exportCsv(HttpCall exchange) throws IOException {
     QueryParameters parameters = QueryParameters.of(exchange, "account");
-    Optional<String> account = access.readable(exchange, parameters.text("account"));
+    Optional<String> account = readable(exchange, parameters);
     Writer out =
         new OutputStreamWriter(
             exchange.stream(MediaType.CSV_UTF_8, OptionalLong.empty()), StandardCharsets.UTF_8);
@@ -259,7 +312,7 @@ final class SuppressionEndpoints {
   void importCsv(HttpCall exchange) throws IOException, QueueException {
     QueryParameters parameters = QueryParameters.of(exchange, "account", "list", "reason", "until");
     Suppression.Builder defaults =
-        defaults(exchange, parameters).setReason(parameters.text("reason").orElse(""));
+        defaults(exchange, parameters, true).setReason(parameters.text("reason").orElse(""));
     Optional<String> until = parameters.text("until");
     if (until.isPresent()) {
       try {
@@ -271,27 +324,28 @@ final class SuppressionEndpoints {
     change(
         exchange,
         defaults.build(),
-        new CsvResult("added", entries -> access.add(exchange, entries)));
+        new CsvResult(true, entries -> access.importLines(exchange, entries)));
   }
 
   void removeCsv(HttpCall exchange) throws IOException, QueueException {
     Suppression defaults =
-        defaults(exchange, QueryParameters.of(exchange, "account", "list")).build();
+        defaults(exchange, QueryParameters.of(exchange, "account", "list"), false).build();
     // An exported file has the authors of the entries. The log needs the author of the removal.
     ListChange removal =
         entries ->
-            access.remove(
+            access.undoImport(
                 exchange,
                 entries.stream()
                     .map(entry -> entry.toBuilder().setSource(defaults.getSource()).build())
                     .toList());
-    change(exchange, defaults, new CsvResult("removed", removal));
+    change(exchange, defaults, new CsvResult(false, removal));
   }
 
   /** Returns the values of missing columns. */
-  private Suppression.Builder defaults(HttpCall exchange, QueryParameters parameters)
+  private Suppression.Builder defaults(HttpCall exchange, QueryParameters parameters, boolean adds)
       throws IOException {
     String id = access.writable(exchange, parameters.text("account"));
+    checkAccount(exchange, parameters, adds);
     // Lines have names, which CsvResult converts.
     String name = id.isEmpty() ? "" : parameters.text("account").orElse(AccountIds.name(id));
     return Suppression.newBuilder()
@@ -335,13 +389,16 @@ final class SuppressionEndpoints {
   /** Sum of the results of all parts of a file. */
   private final class CsvResult {
     private final String verb;
+    private final UnknownAccounts unknown;
     private final ListChange change;
     private final List<Map.Entry<Long, String>> problems = new ArrayList<>();
     private long changed;
+    private long kept;
     private long skipped;
 
-    CsvResult(String verb, ListChange change) {
-      this.verb = verb;
+    CsvResult(boolean adds, ListChange change) {
+      this.verb = adds ? "added" : "removed";
+      this.unknown = access.unknownAccounts(adds);
       this.change = change;
     }
 
@@ -355,6 +412,9 @@ final class SuppressionEndpoints {
             line.problem().isEmpty() && !access.isWritable(exchange, account)
                 ? "belongs to another account"
                 : line.problem();
+        if (problem.isEmpty() && !isOwn(exchange, line.entry().getAccount())) {
+          problem = unknown.problem(line.entry().getAccount()).orElse("");
+        }
         if (problem.isEmpty()) {
           valid.add(line);
           entries.add(line.entry().toBuilder().setAccount(account).build());
@@ -364,6 +424,7 @@ final class SuppressionEndpoints {
       }
       SuppressionList.Changed result = change.apply(entries);
       changed += result.count();
+      kept += result.kept();
       result.problems().forEach((index, problem) -> skip(valid.get(index), problem));
     }
 
@@ -379,6 +440,7 @@ final class SuppressionEndpoints {
     void write(JsonGenerator json) throws IOException {
       json.writeStartObject();
       json.writeNumberField(verb, changed);
+      json.writeNumberField("kept", kept);
       json.writeNumberField("skipped", skipped);
       json.writeArrayFieldStart("problems");
       for (Map.Entry<Long, String> problem : problems) {

@@ -1,6 +1,7 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.config.problem.UnknownName;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
@@ -49,11 +50,14 @@ final class ZoneNames {
    * @throws ApiException if the zone does not exist, or belongs to other accounts
    */
   String requireKnown(HttpCall exchange, String zone) throws ApiException, QueueException {
-    if (!configured(exchange).contains(zone) && !access.zones(exchange).containsKey(zone)) {
+    List<String> configured = configured(exchange);
+    if (!configured.contains(zone) && !access.zones(exchange).containsKey(zone)) {
       throw new ApiException(
           HttpStatus.NOT_FOUND,
           "NotFound",
-          "unknown zone " + InputException.quoted(zone) + "; GET /zones lists all zones");
+          "unknown zone "
+              + InputException.quoted(zone)
+              + UnknownName.hint(zone, configured).orElse("; GET /zones lists all zones"));
     }
     return zone;
   }

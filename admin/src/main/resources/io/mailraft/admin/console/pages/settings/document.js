@@ -46,7 +46,7 @@ function lineProblems(message) {
 function DocumentEditor({ document, onDone }) {
   const allowed = useRole("ADMIN");
   const [text, setText] = useState(draft?.text ?? document.yaml);
-  const [version] = useState(draft?.version ?? document.version);
+  const [version, setVersion] = useState(draft?.version ?? document.version);
   const [error, setError] = useState();
   const [review, setReview] = useState();
   const { running, run } = useAction();
@@ -59,6 +59,7 @@ function DocumentEditor({ document, onDone }) {
   const discard = () => {
     draft = undefined;
     setText(document.yaml);
+    setVersion(document.version);
     setError(undefined);
     onDone();
   };
@@ -125,7 +126,8 @@ function History({ versions, onDone }) {
   const show = (version) =>
     run(async () => {
       const document = await get(paths.document({ version }));
-      setShown({ document, review: await reviewOf(document.yaml, versions[0].version).catch((objection) => ({ objection, warnings: [] })) });
+      const base = versions[0].version;
+      setShown({ document, base, review: await reviewOf(document.yaml, base).catch((objection) => ({ objection, warnings: [] })) });
     });
   if (versions.length === 0) {
     return html`<${Empty}>No versions.<//>`;
@@ -158,7 +160,7 @@ function History({ versions, onDone }) {
     html`
       <${ApplyDialog}
         text=${shown.document.yaml}
-        version=${versions[0].version}
+        version=${shown.base}
         review=${shown.review}
         onClose=${() => setShown(undefined)}
         onDone=${() => {

@@ -60,9 +60,17 @@ export function Suppressions({ route }) {
 
 function AddButton({ onDone }) {
   const [entry, setEntry] = useState({ address: "", account: "", list: "", reason: "" });
+  const add = async () => {
+    const result = await change(paths.suppressions(), entry);
+    if (result.kept > 0) {
+      onDone();
+      throw new Error("The recipient has complained or unsubscribed. That entry is kept, and now has no end. To change its reason, remove it first.");
+    }
+    return result;
+  };
   const field = (name) => ({ value: entry[name], onInput: (value) => setEntry((last) => ({ ...last, [name]: value })) });
   return html`
-    <${DialogButton} text="Add" title="Add to the suppression list" action=${() => change(paths.suppressions(), entry)} onDone=${onDone}>
+    <${DialogButton} text="Add" title="Add to the suppression list" action=${add} onDone=${onDone}>
       <p>No mail is sent to the address. A domain stands for all of its addresses.</p>
       <${Field} label="Address or domain" ...${field("address")} required autofocus />
       <${Field} label="Account" hint="Empty: mail of all accounts" ...${field("account")} />
@@ -83,6 +91,6 @@ const RemoveButton = ({ entry, onDone }) => html`
     onDone=${onDone}
   >
     <p>New mail is sent to <${Text} value=${entry.address} /> again.</p>
-    ${["unsubscribed", "complaint"].includes(entry.reason) && html`<p><b>The recipient has refused this mail.</b> Keep the entry unless the recipient has asked for the mail again.</p>`}
+    ${["unsubscribed", "complaint"].includes(entry.reason.trim().toLowerCase()) && html`<p><b>The recipient has refused this mail.</b> Keep the entry unless the recipient has asked for the mail again.</p>`}
   <//>
 `;

@@ -37,7 +37,7 @@ public final class EventsApi implements AutoCloseable {
             shared.context().heap());
     this.statistics = new StatisticsEndpoint(shared.access());
     EventJson events = new EventJson(cluster);
-    this.messages = new MessageEndpoints(shared.access(), events);
+    this.messages = new MessageEndpoints(shared.access(), shared.context(), events);
     this.stream = new EventStreamEndpoint(shared.access(), events, STREAM_MAX);
   }
 

@@ -6,6 +6,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
@@ -17,6 +18,7 @@ import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessagePage;
 import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery.State;
@@ -35,9 +37,11 @@ final class MessageEndpoints {
   private static final int DELIVERIES_PAGE = 100;
 
   private final QueueAccess access;
+  private final HttpSubmissionContext context;
   private final EventJson events;
 
-  MessageEndpoints(QueueAccess access, EventJson events) {
+  MessageEndpoints(QueueAccess access, HttpSubmissionContext context, EventJson events) {
+    this.context = context;
     this.access = access;
     this.events = events;
   }
@@ -127,7 +131,7 @@ final class MessageEndpoints {
     }
   }
 
-  void search(HttpCall exchange) throws IOException {
+  void search(HttpCall exchange) throws IOException, QueueException {
     SearchParameters parameters = new SearchParameters(exchange);
     MessagePage page;
     try (LongReads.Read read = access.beginRead(exchange)) {
@@ -137,6 +141,13 @@ final class MessageEndpoints {
               parameters.query(history.accounts()),
               parameters.cursor(access.cursors()),
               parameters.limit());
+      if (page.messages().isEmpty() && parameters.cursor(access.cursors()).isEmpty()) {
+        parameters.checkNames(
+            exchange,
+            access.names(read),
+            access.readsAll(exchange),
+            context.rights(exchange).usableZones());
+      }
     }
     exchange.hold(
         page.messages(),

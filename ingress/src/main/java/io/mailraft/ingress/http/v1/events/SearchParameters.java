@@ -8,15 +8,19 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.CursorCipher;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
+import io.mailraft.queue.KnownNames;
 import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.shard.row.SubjectWords;
+import io.mailraft.security.account.Account;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Query parameters of a search for messages. */
@@ -76,6 +80,27 @@ final class SearchParameters {
         parameters.filter("messageId").map(MessageIdField::bare),
         parameters.filter("account").map(accounts::exact),
         senderDomain());
+  }
+
+  /**
+   * Refuses unknown names, for a search that has found nothing.
+   *
+   * @param zones returns whether the client can use a zone
+   */
+  void checkNames(HttpCall exchange, KnownNames names, boolean readsAll, Predicate<String> zones)
+      throws InputException {
+    String account = parameters.filter("account").orElse("");
+    String domain = senderDomain().orElse("");
+    String zone = parameters.filter("zone").orElse("");
+    try {
+      if (readsAll) {
+        names.check(account, domain, zone);
+      } else {
+        names.checkOwn(exchange.account().map(Account::id), account, domain, zone, zones);
+      }
+    } catch (NoSuchElementException e) {
+      throw QueryParameters.invalid("invalid query:", String.valueOf(e.getMessage()), e);
+    }
   }
 
   private Optional<String> senderDomain() throws InputException {
