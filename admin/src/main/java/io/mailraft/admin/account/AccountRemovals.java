@@ -278,7 +278,7 @@ public final class AccountRemovals {
   }
 
   /** Deletes what was written after a removal, such as the entries for late bounces. */
-  void deleteLeftovers() throws QueueException {
+  private void deleteLeftovers() throws QueueException {
     if (!entries.leading()) {
       return;
     }

@@ -56,6 +56,7 @@ class AccountsTest extends SendApiCase {
         AccountsGrpc.getSetAccountMethod(),
         SetAccountRequest.newBuilder()
             .setAccount(account.addAllRoles(List.of(roles)))
+            .setShare(true)
             .setPassword(PASSWORD)
             .setCreate(true)
             .setReason("test of accounts")

@@ -279,7 +279,7 @@ receivers:
     assertThatThrownBy(() -> zoneByRouteCommand("narrow"))
         .hasMessageContaining("the account narrow cannot use the zone default");
     assertThatThrownBy(() -> node.setAccount(account("typo").setOwnZone("privat")))
-        .hasMessageContaining("has no zone privat");
+        .hasMessageContaining("no zone privat; did you mean private?");
   }
 
   @Test

@@ -50,7 +50,6 @@ class UnsubscribeTest {
       Pattern.compile("(?m)^List-Unsubscribe: <https://unsubscribe.example.com(/u/[\\w-]+)>$");
   private static final Pattern ID = Pattern.compile("\"id\":\"(\\w+)\"");
   private static final Pattern EVENT = Pattern.compile("\"type\":\"unsubscribed\"");
-  private static final Pattern OLD_ACCOUNT = Pattern.compile("\"account\":\"(reused:\\w+)\"");
   private static final Pattern STYLE = Pattern.compile("(?s)<style>(.+)</style>");
   private static final String FORM = "application/x-www-form-urlencoded";
   private static final String ONE_CLICK = "List-Unsubscribe=One-Click";
@@ -425,14 +424,7 @@ class UnsubscribeTest {
     node.setAccount(account("reused"));
     assertThat(node.http().as("reused").get("/v1/suppressions").body()).doesNotContain("lea@");
     node.inbox().awaitWith(send("reused", "news", "lea@example.net"));
-
-    Matcher old =
-        OLD_ACCOUNT.matcher(
-            node.http().as("auditor").get("/v1/suppressions/lea@example.net").body());
-    assertThat(old.find()).isTrue();
-    String path = "/v1/suppressions/lea@example.net?list=news&account=" + old.group(1);
-    assertThat(node.http().as("reused").delete(path).statusCode()).isEqualTo(403);
-    assertThat(node.http().as("auditor").delete(path).statusCode()).isEqualTo(200);
+    assertThat(node.http().as("auditor").get("/v1/suppressions").body()).doesNotContain("reused");
   }
 
   @Test
