@@ -24,6 +24,7 @@ import io.mailraft.api.admin.Access;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.client.AdminClient;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.CommittedChanges;
 import io.mailraft.runtime.limit.WindowCounter;
 import java.time.Duration;
 import java.util.Locale;
@@ -132,7 +133,8 @@ final class AccessInterceptor implements ServerInterceptor {
         Context.current().withValue(Caller.KEY, caller),
         audited,
         headers,
-        (started, metadata) -> audited.listener(next.startCall(started, metadata)));
+        (started, metadata) ->
+            audited.listener(audited.recording(next.startCall(started, metadata))));
   }
 
   /** Uses another thread, because this one can be an event loop. */
@@ -147,6 +149,7 @@ final class AccessInterceptor implements ServerInterceptor {
                       method,
                       Empty.getDefaultInstance(),
                       Optional.empty(),
+                      new CommittedChanges(),
                       Optional.of("refused: the role is missing"))));
     }
   }
@@ -161,6 +164,7 @@ final class AccessInterceptor implements ServerInterceptor {
     private Optional<Message> change = Optional.empty();
 
     private Optional<Message> response = Optional.empty();
+    private final CommittedChanges committed = new CommittedChanges();
 
     AuditedCall(ServerCall<Q, R> call, Caller caller, Access needed) {
       super(call);
@@ -200,6 +204,18 @@ final class AccessInterceptor implements ServerInterceptor {
       };
     }
 
+    /** Records what an audited method commits. The method runs when the request is complete. */
+    ServerCall.Listener<Q> recording(ServerCall.Listener<Q> service) {
+      return !isAudited
+          ? service
+          : new SimpleForwardingServerCallListener<>(service) {
+            @Override
+            public void onHalfClose() {
+              committed.record(super::onHalfClose);
+            }
+          };
+    }
+
     @Override
     public void sendMessage(R message) {
       if (isAudited) {
@@ -228,7 +244,8 @@ final class AccessInterceptor implements ServerInterceptor {
       String method = String.valueOf(getMethodDescriptor().getBareMethodName());
       try {
         audit.add(
-            new AuditLog.Entry(caller, method, request, response.map(Redaction::redact), error));
+            new AuditLog.Entry(
+                caller, method, request, response.map(Redaction::redact), committed, error));
       } catch (RuntimeException e) {
         // The change is made already, so its client gets the result.
         LOG.error(

@@ -8,6 +8,7 @@ import io.mailraft.ingress.http.resend.ResendApi;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.ses.SesApi;
 import io.mailraft.ingress.http.ses.SesAuthenticator;
+import io.mailraft.ingress.http.submission.Audit;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
@@ -49,8 +50,7 @@ public final class HttpApi implements AutoCloseable {
   private final SelfService selfService;
   private volatile boolean open;
 
-  HttpApi(
-      NodeContext node, PolicyModule policy, SubmissionPath path, SuppressionAccess.Audit audit) {
+  HttpApi(NodeContext node, PolicyModule policy, SubmissionPath path, Audit audit) {
     MailraftConfig config = node.config();
     queue = node.queue();
     AccessControl access = policy.access();
@@ -79,8 +79,7 @@ public final class HttpApi implements AutoCloseable {
             policy.suppressionAccounts(),
             shared.access().cursors(),
             access.authenticator()::hasExternalAccounts,
-            access::hasAccounts,
-            audit);
+            access::hasAccounts);
     zoneMta = new ZoneMtaApi(shared, node.router(), suppressionAccess);
     v1 = new V1Api(shared, node.router(), suppressionAccess);
     events = new EventsApi(shared, queue::cluster);
@@ -91,8 +90,7 @@ public final class HttpApi implements AutoCloseable {
         new SelfService(
             shared,
             access.accounts(),
-            () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
-            audit);
+            () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService());
     ses = new SesApi(shared, queue, suppressionAccess, selfService);
   }
 

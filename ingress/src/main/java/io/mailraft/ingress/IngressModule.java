@@ -4,7 +4,7 @@ import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.SmtpConfig;
-import io.mailraft.ingress.http.submission.SuppressionAccess;
+import io.mailraft.ingress.http.submission.Audit;
 import io.mailraft.ingress.smtp.RecipientDomains;
 import io.mailraft.ingress.smtp.SessionLimit;
 import io.mailraft.ingress.smtp.SmtpEvents;
@@ -54,7 +54,7 @@ public final class IngressModule {
    *
    * @param uploads uploads of messages to the queue
    * @param events returns the receiver of the events of the SMTP listener with a name
-   * @param audit records changes of the suppression list, and of keys and webhooks
+   * @param audit records what clients change
    * @throws IOException if the certificate of a listener cannot be used
    */
   public IngressModule(
@@ -62,7 +62,7 @@ public final class IngressModule {
       PolicyModule policy,
       MessageSubmission uploads,
       Function<String, SmtpEvents> events,
-      SuppressionAccess.Audit audit,
+      Audit audit,
       SubmissionRules rules)
       throws IOException {
     this.context = context;

@@ -2,6 +2,7 @@ package io.mailraft.admin.audit;
 
 import com.google.protobuf.Message;
 import io.mailraft.admin.call.Caller;
+import io.mailraft.queue.replica.CommittedChanges;
 import java.util.Optional;
 
 /** Log of all changes that are made with the admin API. */
@@ -14,6 +15,7 @@ public interface AuditLog {
    * @param method simple name of the method, like {@code ApplyDocument}
    * @param request request without secrets
    * @param response response without secrets, or the last one of a stream; empty if there was none
+   * @param changes what the call has committed
    * @param error why the method failed; empty if it succeeded
    */
   record Entry(
@@ -21,6 +23,7 @@ public interface AuditLog {
       String method,
       Message request,
       Optional<Message> response,
+      CommittedChanges changes,
       Optional<String> error) {}
 
   /**

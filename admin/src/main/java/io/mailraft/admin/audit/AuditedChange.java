@@ -12,6 +12,7 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import com.google.protobuf.Message;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
+import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyResponse;
 import io.mailraft.api.admin.AddSuppressionsRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
@@ -34,17 +35,21 @@ import io.mailraft.api.admin.RotateKeysRequest;
 import io.mailraft.api.admin.Selection;
 import io.mailraft.api.admin.SetAccountRequest;
 import io.mailraft.api.admin.SetReplicasRequest;
+import io.mailraft.api.admin.SetSecretRequest;
 import io.mailraft.api.admin.SetWarmUpRequest;
 import io.mailraft.api.admin.SkipRecordRequest;
 import io.mailraft.api.admin.StopOperationRequest;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.admin.SuspendRequest;
+import io.mailraft.api.admin.UpdateAccountRequest;
+import io.mailraft.ingress.http.submission.Audit;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -58,12 +63,57 @@ import java.util.stream.Collectors;
  * @param detail the request that describes the change
  */
 record AuditedChange(String action, String target, String settings, String reason, Message detail) {
+  static final String APPLY_DOCUMENT = words("ApplyDocument");
+
   /** Maximum number of addresses that an entry names. */
   private static final int ADDRESSES_MAX = 5;
 
   private static final int TARGET_CHARS_MAX = 200;
   private static final String MILLIS = "_millis";
   private static final Pattern VARIABLE = Pattern.compile("\\{([a-z_.]+)}");
+
+  /**
+   * Methods that do nothing but write what {@link ChangeDescription} describes. The entry of such a
+   * call says so if nothing has changed.
+   */
+  private static final Set<String> DESCRIBED =
+      Set.of(
+          "SetAccount",
+          "UpdateAccount",
+          "RemoveAccount",
+          "ImportAccounts",
+          "AddKey",
+          "RemoveKey",
+          "AddDomain",
+          "SetDomain",
+          "RemoveDomain",
+          "AddDkimKey",
+          "RotateDkimKeys",
+          "RemoveDkimKey",
+          "SetSecret",
+          "RemoveSecret",
+          "RemoveWebhook",
+          "Add",
+          "Remove",
+          "UndoImport",
+          "ApplyDocument",
+          "Suspend",
+          "Resume",
+          "DismissAlerts",
+          "EndActions",
+          "Drain",
+          "Undrain",
+          "RemoveMember",
+          "IncreaseShards",
+          "SetReplicas",
+          "HoldWarmUp",
+          "ReleaseWarmUp",
+          "SetWarmUp");
+
+  /** Returns whether a method changes settings, or does something else, like a probe. */
+  static Audit.Purpose purpose(String method) {
+    return DESCRIBED.contains(method) ? Audit.Purpose.CHANGE : Audit.Purpose.ACTION;
+  }
 
   /** Returns the change by a call; empty if the call only shows what a change would do. */
   static Optional<AuditedChange> of(AuditLog.Entry call) {
@@ -134,6 +184,9 @@ record AuditedChange(String action, String target, String settings, String reaso
           Optional.of(change(words(call.method()), skip.getShard() + " " + skip.getRecord(), skip));
       case SetReplicasRequest set ->
           Optional.of(change(words(call.method()), String.valueOf(set.getReplicas()), set));
+      // An invalid name can be the secret itself, with the arguments in the wrong order.
+      case SetSecretRequest secret when call.error().isPresent() ->
+          Optional.of(change(words(call.method()), "", secret.toBuilder().clearName().build()));
       case AddSuppressionsRequest added ->
           Optional.of(change("add suppressions", addresses(added.getEntriesList()), added));
       case RemoveSuppressionsRequest removed ->
@@ -159,6 +212,19 @@ record AuditedChange(String action, String target, String settings, String reaso
     }
     if (call.request() instanceof SetAccountRequest set) {
       return fields(set.getAccount().toBuilder().clearName().clearKeys().clearNotices().build());
+    }
+    if (call.request() instanceof UpdateAccountRequest update) {
+      AccountInfo.Builder named = AccountInfo.newBuilder();
+      update
+          .getAccount()
+          .getAllFields()
+          .forEach((field, value) -> {
+            if (update.getFieldsList().contains(field.getName())
+                || update.getFieldsList().contains(field.getJsonName())) {
+              named.setField(field, value);
+            }
+          });
+      return fields(named.build());
     }
     return call.response().orElse(call.request()) instanceof AddKeyResponse added
         ? "key " + fields(added.getKey())
@@ -222,7 +288,7 @@ record AuditedChange(String action, String target, String settings, String reaso
   }
 
   /** Returns the words of a method name: {@code apply document} for {@code ApplyDocument}. */
-  static String words(String method) {
+  private static String words(String method) {
     return CaseFormat.UPPER_CAMEL.to(CaseFormat.LOWER_HYPHEN, method).replace('-', ' ');
   }
 

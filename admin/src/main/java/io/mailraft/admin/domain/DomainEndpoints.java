@@ -13,6 +13,7 @@ import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.ErrorFormat;
 import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.CallAudit;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.ingress.http.v1.QueryParameters;
@@ -197,7 +198,7 @@ public final class DomainEndpoints {
             ? fields.value("returnPathDomain", text -> text)
             : fields.value("custom_return_path", label -> label + "." + name);
     Domain claim = domains.claim(name, account.id(), returnPath, calls.lineage(account));
-    calls.audit(exchange, account, "add own domain", name);
+    CallAudit.name("add own domain", name);
     exchange.json(HttpStatus.CREATED, Json.of(format.json(views.details(claim))));
   }
 
@@ -221,7 +222,7 @@ public final class DomainEndpoints {
           Reason.FORBIDDEN, "only the operator can change the keys of " + domain.name());
     }
     var _ = domains.rotateKeys(domain);
-    calls.audit(exchange, account, "rotate own DKIM keys", domain.name());
+    CallAudit.name("rotate own DKIM keys", domain.name());
     show(exchange, account, format);
   }
 
@@ -229,7 +230,7 @@ public final class DomainEndpoints {
       throws IOException, QueueException, AccountException {
     Domain domain = own(exchange, account);
     domains.removeOwn(domain);
-    calls.audit(exchange, account, "remove own domain", domain.name());
+    CallAudit.name("remove own domain", domain.name());
     exchange.json(
         HttpStatus.OK,
         Json.of(

@@ -5,6 +5,7 @@ import { link } from "./router.js";
 import { Result, State, Table, Text, Time, html, openDeliveries, plural, useRole } from "./ui.js";
 
 const CHANGES = 10;
+const SUMMARY_LINES = 5;
 
 /** Entries that are read to find them. The search also finds the author and the node of an entry. */
 const ENTRIES = 200;
@@ -23,6 +24,15 @@ export function WaitingLink({ filter, field, value }) {
     <a href=${link(["deliveries"], { [filter]: value })}>
       ${counted?.countedMillis > 0 ? `${plural(openDeliveries(counted.total), "delivery", "deliveries")} waiting` : "Waiting deliveries"}
     </a>
+  `;
+}
+
+/** What an entry of the audit log has changed. Long lists are folded. */
+export function Summary({ entry }) {
+  const lines = (entry.summary ? entry.summary.split("\n") : []).map((line) => html`<div><${Text} class="reply" value=${line} /></div>`);
+  return html`
+    ${lines.slice(0, SUMMARY_LINES)}
+    ${lines.length > SUMMARY_LINES && html`<details><summary>${plural(lines.length - SUMMARY_LINES, "more line", "more lines")}</summary>${lines.slice(SUMMARY_LINES)}</details>`}
   `;
 }
 
@@ -46,7 +56,7 @@ export function Changes({ name }) {
                     <tr key=${entry.id}>
                       <th><${Time} at=${entry.timeMillis} /></th>
                       <td><${Text} value=${entry.account} /></td>
-                      <td>${entry.action} <${Text} value=${entry.target} /> ${entry.error && html`<${State} value="failed" />`}</td>
+                      <td>${entry.action} <${Text} value=${entry.target} /> ${entry.error && html`<${State} value="failed" />`}<${Summary} entry=${entry} /></td>
                       <td><${Text} value=${entry.reason} /></td>
                     </tr>
                   `,

@@ -34,6 +34,7 @@ final class AuditRetentionTest {
 
   private Set<AuditEntry> kept() {
     AuditRetention<AuditEntry> retention = new AuditRetention<>();
+    log.forEach(retention::count);
     log.reversed().forEach(entry -> retention.add(entry, entry));
     Set<AuditEntry> kept = new HashSet<>(log);
     retention.surplus().forEach(kept::remove);

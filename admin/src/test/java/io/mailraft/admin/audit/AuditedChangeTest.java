@@ -32,6 +32,7 @@ import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.SuspendResponse;
 import io.mailraft.api.admin.Target;
+import io.mailraft.queue.replica.CommittedChanges;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,7 @@ class AuditedChangeTest {
             method,
             request,
             Optional.of(response),
+            new CommittedChanges(),
             Optional.empty()));
   }
 

@@ -15,6 +15,7 @@ import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.CallAudit;
 import io.mailraft.ingress.http.v1.SelfService;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;
@@ -107,7 +108,7 @@ public final class AccountWebhookEndpoints {
       throw unavailable(e);
     }
     WebhookConfig added = webhooks.get(account.id(), id);
-    calls.audit(exchange, account, "add own webhook", describe(added));
+    CallAudit.name("add own webhook", describe(added));
     exchange.json(HttpStatus.CREATED, Json.of(json(added).put("secret", secret)));
   }
 
@@ -137,7 +138,7 @@ public final class AccountWebhookEndpoints {
       throw unavailable(e);
     }
     WebhookConfig changed = endpoint(exchange, account);
-    calls.audit(exchange, account, "change own webhook", describe(changed));
+    CallAudit.name("change own webhook", describe(changed));
     exchange.json(HttpStatus.OK, Json.of(json(changed)));
   }
 
@@ -154,7 +155,7 @@ public final class AccountWebhookEndpoints {
       throws IOException, QueueException, AccountException {
     WebhookConfig endpoint = endpoint(exchange, account);
     webhooks.remove(account.id(), endpoint.name());
-    calls.audit(exchange, account, "remove own webhook", describe(endpoint));
+    CallAudit.name("remove own webhook", describe(endpoint));
     exchange.json(HttpStatus.OK, Json.of(Map.of("removed", 1)));
   }
 

@@ -20,7 +20,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.document.ConsoleSettings;
 import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
 import io.mailraft.ingress.http.server.RequestEnd;
-import io.mailraft.ingress.http.submission.SuppressionAccess;
+import io.mailraft.ingress.http.submission.Audit;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.AccountException;
@@ -51,7 +51,7 @@ public final class SingleSignOnCalls {
 
   private final ConsoleSessions sessions;
   private final OpenIdClient client;
-  private final SuppressionAccess.Audit audit;
+  private final Audit audit;
 
   /** Strangers can cause failures, so the log gets few of them. */
   private final RateLimiter warnings = RateLimiter.create(1);
@@ -62,8 +62,7 @@ public final class SingleSignOnCalls {
           .maximumSize(CLIENTS_MAX)
           .build(CacheLoader.from(() -> RateLimiter.create(1)));
 
-  public SingleSignOnCalls(
-      ConsoleSessions sessions, OpenIdClient client, SuppressionAccess.Audit audit) {
+  public SingleSignOnCalls(ConsoleSessions sessions, OpenIdClient client, Audit audit) {
     this.sessions = sessions;
     this.client = client;
     this.audit = audit;

@@ -279,7 +279,7 @@ class SigningTest {
   }
 
   @Test
-  void suppressions_for_the_mail_of_others_are_in_the_audit_log() {
+  void changes_of_the_suppression_list_are_in_the_audit_log() {
     String path = "/v1/suppressions";
     assertThat(
             node.http()
@@ -290,8 +290,7 @@ class SigningTest {
     assertThat(node.http().as("shop").post(path, "{'address': 'own@audit.example'}").statusCode())
         .isEqualTo(200);
     assertThat(node.http().as("auditor").get("/v1/admin/audit").body())
-        .contains("add suppressions", "all@audit.example")
-        .doesNotContain("own@audit.example");
+        .contains("add suppressions", "all@audit.example", "own@audit.example");
   }
 
   @Test

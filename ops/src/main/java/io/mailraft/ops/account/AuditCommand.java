@@ -7,6 +7,8 @@ import io.mailraft.api.admin.ListAuditEntriesResponse;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.ops.command.ConsoleText;
 import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.Iterator;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,6 +19,7 @@ import picocli.CommandLine.Parameters;
     name = "audit",
     description = {
       "Shows who changed the cluster, when, from where and why; newest changes first.",
+      "Admins also see the old and the new values, without secrets.",
       "Exit status: 0, also if there are none; 2 if the input is invalid; 3 if the node cannot be reached."
     })
 public final class AuditCommand extends AdminCommand implements Callable<Integer> {
@@ -24,7 +27,8 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
   @Parameters(
       arity = "0..1",
       paramLabel = "TEXT",
-      description = "Only changes that contain this text, like the name of a zone or a command.")
+      description =
+          "Only changes that contain this text, like the name of a zone, a command or a changed field.")
   private String text = "";
 
   @Option(names = "--account", paramLabel = "NAME", description = "Only changes by this account.")
@@ -76,13 +80,20 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
           entry.getAccount(),
           entry.getAddress(),
           entry.getAction(),
-          entry.getSettings().isEmpty()
+          entry.getSettings().isEmpty() || !entry.getSummary().isEmpty()
               ? entry.getTarget()
               : entry.getTarget() + ": " + entry.getSettings(),
           entry.getReason(),
           entry.getError());
     }
-    table.print(out);
+    StringWriter text = new StringWriter();
+    table.print(new PrintWriter(text));
+    Iterator<String> rows = text.toString().lines().iterator();
+    out.println(rows.next());
+    for (AuditEntry entry : response.getEntriesList()) {
+      out.println(rows.next());
+      entry.getSummary().lines().forEach(line -> out.println("    " + ConsoleText.printable(line)));
+    }
     if (!response.getNext().isEmpty()) {
       out.println();
       out.println("There are older changes: --before " + response.getNext());

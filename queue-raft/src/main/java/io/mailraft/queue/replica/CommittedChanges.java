@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.stored.StoredEntry;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.store.ReadView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,6 +28,7 @@ public final class CommittedChanges {
 
   private final Map<String, Map<String, Entry>> kept = new LinkedHashMap<>();
   private final Map<String, Long> omitted = new HashMap<>();
+  private final Map<List<String>, ByteString> implied = new HashMap<>();
   private Optional<Document> document = Optional.empty();
 
   /** Entry before the first write and after the last one. A value is empty without an entry. */
@@ -64,6 +66,18 @@ public final class CommittedChanges {
     return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
   }
 
+  /**
+   * Names the value that applies without an entry. It is the old value if the current call creates
+   * this entry.
+   */
+  public static <T> void imply(Namespace<T> namespace, String key, T value) {
+    current().ifPresent(call -> call.imply(namespace.put(key, value, 0)));
+  }
+
+  private synchronized void imply(EntryChange entry) {
+    implied.put(List.of(entry.getNamespace(), entry.getKey()), entry.getValue());
+  }
+
   /** Returns what a write changes if its conditions are met. Call before it is proposed. */
   static List<Entry> of(List<EntryChange> write, ReadView view) {
     List<Entry> entries = new ArrayList<>(write.size());
@@ -81,7 +95,15 @@ public final class CommittedChanges {
   }
 
   /** Adds a committed write of an entry. */
-  public synchronized void add(Entry entry) {
+  public synchronized void add(Entry written) {
+    Optional<ByteString> fallback =
+        Optional.ofNullable(implied.remove(List.of(written.namespace(), written.key())));
+    Entry entry =
+        new Entry(
+            written.namespace(),
+            written.key(),
+            written.before().or(() -> fallback),
+            written.after());
     if (!entry.isChanged()) {
       return;
     }

@@ -75,6 +75,8 @@ public final class MemberStore {
             ControlStateMachine.MEMBERS_KEY,
             stored -> {
               MemberList list = stored.orElseGet(current::replicated);
+              CommittedChanges.imply(
+                  ControlStateMachine.MEMBERS, ControlStateMachine.MEMBERS_KEY, list);
               MemberList next = change.apply(list);
               return next.version() == list.version() ? stored : Optional.of(placed(next, list));
             })

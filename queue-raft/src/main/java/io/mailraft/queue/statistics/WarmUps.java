@@ -17,6 +17,7 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.grants.WarmUpSteps;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.CommittedChanges;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.statistics.WarmUpDay.Decision;
 import java.time.Duration;
@@ -299,6 +300,7 @@ public final class WarmUps {
     if (!warmUp.automatic() && state.getDay() < today) {
       state = after(state, warmUp, today - 1, StoredWarmUpDay.getDefaultInstance());
     }
+    CommittedChanges.imply(NAMESPACE, key.counter(), state);
     return NAMESPACE.put(key.counter(), edit.apply(state.toBuilder(), warmUp).build(), revision);
   }
 

@@ -240,7 +240,9 @@ class DkimTest {
                   .doesNotContain("Tr0ub4dor"));
     }
     run(0, "secret", "remove", "relay-password", "--reason", "the next hop has changed");
-    assertThat(run(0, "audit", "relay-password")).contains("the next hop has changed");
+    assertThat(run(0, "audit", "relay-password"))
+        .contains(
+            "the next hop has changed", "\n    secret relay-password removed: value: <hidden>\n");
     assertThat(run(1, "secret", "remove", "relay-password")).contains("no secret");
   }
 }

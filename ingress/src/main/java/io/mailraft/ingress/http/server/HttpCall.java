@@ -109,6 +109,16 @@ public final class HttpCall {
     context.setAdditionalResponseHeader(AdminClient.OUTDATED.name(), reason);
   }
 
+  /** Returns the method and the pattern of the path, like {@code DELETE /v1/keys/:id}. */
+  public String route() {
+    return context.method() + " " + context.config().route().patternString();
+  }
+
+  /** Returns the path of the request. */
+  public String path() {
+    return context.path();
+  }
+
   /** Returns a path parameter, decoded. */
   public String path(String name) {
     return Optional.ofNullable(context.pathParam(name))

@@ -50,7 +50,7 @@ public final class QueueAccess {
   private final HttpConfig listener;
   private final BooleanSupplier accounts;
   private final CursorCipher cursors;
-  private final SuppressionAccess.Audit audit;
+  private final Audit audit;
   private final LongReads longReads = new LongReads();
 
   /**
@@ -58,15 +58,16 @@ public final class QueueAccess {
    * @param accounts returns whether a users file is set, or a hook checks logins
    */
   public QueueAccess(
-      QueueMessages queue,
-      HttpConfig listener,
-      BooleanSupplier accounts,
-      SuppressionAccess.Audit audit) {
+      QueueMessages queue, HttpConfig listener, BooleanSupplier accounts, Audit audit) {
     this.audit = audit;
     this.queue = queue;
     this.listener = listener;
     this.accounts = accounts;
     this.cursors = new CursorCipher(queue.entries());
+  }
+
+  Audit audit() {
+    return audit;
   }
 
   /**

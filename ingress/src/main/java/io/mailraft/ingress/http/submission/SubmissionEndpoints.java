@@ -75,8 +75,15 @@ public record SubmissionEndpoints(
           check.serve(exchange);
           if (right == AccessRight.OPERATE) {
             access.freshness().catchUp();
-            exchange.beforeSuccess(access.changes()::awaitAllNodes);
-          } else if (right == AccessRight.READ) {
+            CallAudit audit = new CallAudit(access.audit(), exchange);
+            exchange.beforeSuccess(() -> {
+              audit.onSuccess();
+              access.changes().awaitAllNodes();
+            });
+            audit.serve(call);
+            return;
+          }
+          if (right == AccessRight.READ) {
             access.freshness().outdatedReason().ifPresent(exchange::markOutdated);
           }
           call.serve(exchange);

@@ -30,14 +30,6 @@ public final class SuppressionAccess {
   private final CursorCipher cursors;
   private final BooleanSupplier external;
   private final BooleanSupplier accounts;
-  private final Audit audit;
-
-  /** Receiver of entries for the audit log. */
-  @FunctionalInterface
-  public interface Audit {
-    /** Adds a change by an account from a client address. */
-    void add(String account, String address, String action, String target);
-  }
 
   /**
    * @param external returns whether a users file is set, or a hook checks logins
@@ -48,9 +40,7 @@ public final class SuppressionAccess {
       SuppressionAccounts names,
       CursorCipher cursors,
       BooleanSupplier external,
-      BooleanSupplier accounts,
-      Audit audit) {
-    this.audit = audit;
+      BooleanSupplier accounts) {
     this.external = external;
     this.list = list;
     this.names = names;
@@ -99,21 +89,21 @@ public final class SuppressionAccess {
   /** Adds entries that the client may write. Their accounts are ids. */
   public SuppressionList.Changed add(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
-    audit(exchange, "add suppressions", entries);
+    audit("add suppressions", entries);
     return list.add(entries, author(exchange));
   }
 
   /** See {@link SuppressionList#importLines}. */
   public SuppressionList.Changed importLines(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
-    audit(exchange, "add suppressions", entries);
+    audit("add suppressions", entries);
     return list.importLines(entries, author(exchange));
   }
 
   /** See {@link SuppressionList#undoImport}. */
   public SuppressionList.Changed undoImport(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
-    audit(exchange, "remove suppressions", entries);
+    audit("remove suppressions", entries);
     return list.undoImport(entries, author(exchange));
   }
 
@@ -125,32 +115,20 @@ public final class SuppressionAccess {
   /** Removes entries that the client may write. */
   public SuppressionList.Changed remove(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
-    audit(exchange, "remove suppressions", entries);
+    audit("remove suppressions", entries);
     return list.remove(entries, author(exchange));
   }
 
   /** Like {@link #remove}, but keeps an entry that has got another reason meanwhile. */
   public SuppressionList.Changed removeWithReason(HttpCall exchange, List<Suppression> entries)
       throws QueueException {
-    audit(exchange, "remove suppressions", entries);
+    audit("remove suppressions", entries);
     return list.removeWithReason(entries, author(exchange));
   }
 
-  /** Audits changes for the mail of others beforehand, because a failed call can change a part. */
-  private void audit(HttpCall exchange, String action, List<Suppression> entries) {
-    if (exchange.account().isEmpty()) {
-      return;
-    }
-    Account own = exchange.account().orElseThrow();
-    List<Suppression> foreign =
-        entries.stream().filter(entry -> !entry.getAccount().equals(own.id())).toList();
-    if (!foreign.isEmpty()) {
-      String more = foreign.size() > 1 ? " and " + (foreign.size() - 1) + " more" : "";
-      audit.add(
-          own.name(),
-          exchange.client().getHostAddress(),
-          action,
-          foreign.getFirst().getAddress() + more);
+  private static void audit(String action, List<Suppression> entries) {
+    if (!entries.isEmpty()) {
+      CallAudit.name(action, entries.getFirst().getAddress(), entries.size());
     }
   }
 

@@ -12,6 +12,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.ingress.http.submission.CallAudit;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.Priority;
@@ -68,7 +69,7 @@ public final class KeyEndpoints {
         calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks", "ses");
     AddKeyResponse added =
         keys.add(account, values(fields), fields.flag("ses"), calls.limits().keysMax());
-    calls.audit(exchange, account, "add own key", describe(added.getKey()));
+    CallAudit.name("add own key", describe(added.getKey()));
     exchange.json(
         HttpStatus.CREATED, Json.of(json(added.getKey()).put("secret", added.getSecret())));
   }
@@ -78,7 +79,7 @@ public final class KeyEndpoints {
     SelfService.Fields fields =
         calls.body(exchange, "name", "roles", "until", "priority", "domains", "networks");
     KeyInfo changed = keys.change(account, exchange.path("id"), values(fields));
-    calls.audit(exchange, account, "change own key", describe(changed));
+    CallAudit.name("change own key", describe(changed));
     exchange.json(HttpStatus.OK, Json.of(json(changed)));
   }
 
@@ -87,9 +88,7 @@ public final class KeyEndpoints {
     boolean keep = flag(exchange, KEEP);
     KeyRemoval.Result result =
         keys.remove(account, exchange.path("id"), KeyRemoval.of(keep, flag(exchange, DOMAINS)));
-    calls.audit(
-        exchange,
-        account,
+    CallAudit.name(
         "remove own key",
         "key "
             + exchange.path("id")

@@ -12,7 +12,6 @@ import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
-import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
@@ -53,21 +52,16 @@ public final class SelfService {
   private final SubmissionEndpoints shared;
   private final AccountStore accounts;
   private final Supplier<SelfServiceLimits> limits;
-  private final SuppressionAccess.Audit audit;
 
   /** Changes by account id. */
   private final WindowCounter<String> changes = new WindowCounter<>(WINDOW, System::nanoTime);
 
   /** Creates the parts. The limits are those of the current cluster document. */
   public SelfService(
-      SubmissionEndpoints shared,
-      AccountStore accounts,
-      Supplier<SelfServiceLimits> limits,
-      SuppressionAccess.Audit audit) {
+      SubmissionEndpoints shared, AccountStore accounts, Supplier<SelfServiceLimits> limits) {
     this.shared = shared;
     this.accounts = accounts;
     this.limits = limits;
-    this.audit = audit;
   }
 
   /** Call of an account of the cluster. */
@@ -178,15 +172,6 @@ public final class SelfService {
   /** Returns the limits of the operator. */
   public SelfServiceLimits limits() {
     return limits.get();
-  }
-
-  /** Adds a change to the audit log, with the key that has made it. */
-  public void audit(HttpCall exchange, Account account, String action, String target) {
-    audit.add(
-        account.name(),
-        exchange.client().getHostAddress(),
-        action,
-        target + account.keyId().map(id -> ", by key " + id).orElse(""));
   }
 
   /**

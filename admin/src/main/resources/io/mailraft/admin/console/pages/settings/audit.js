@@ -1,6 +1,7 @@
 // Audit log: who changed what, when, from where and why.
 import { get, paths } from "../../api.js";
 import { usePages } from "../../live.js";
+import { Summary } from "../../object.js";
 import { changeFilters } from "../../router.js";
 import { Empty, Field, Problem, State, Table, Text, Time, html } from "../../ui.js";
 
@@ -27,7 +28,7 @@ export function Audit({ route }) {
 
 const AuditTable = ({ entries }) => html`
   <${Table} label="Audit log">
-    <thead><tr><th>Time</th><th>Account</th><th>Address</th><th>Action</th><th>Target</th><th>Reason</th><th>Request</th></tr></thead>
+    <thead><tr><th>Time</th><th>Account</th><th>Address</th><th>Action</th><th>Target and change</th><th>Reason</th><th>Request</th></tr></thead>
     <tbody>
       ${entries.map(
         (entry) => html`
@@ -36,7 +37,10 @@ const AuditTable = ({ entries }) => html`
             <th><${Text} value=${entry.account} /></th>
             <td><${Text} value=${entry.address} /></td>
             <td>${entry.action} ${entry.error && html`<${State} value="failed" />`}</td>
-            <td><${Text} value=${entry.settings ? entry.target + ": " + entry.settings : entry.target} /></td>
+            <td>
+              <${Text} value=${entry.settings && !entry.summary ? entry.target + ": " + entry.settings : entry.target} />
+              <${Summary} entry=${entry} />
+            </td>
             <td><${Text} value=${entry.reason} />${entry.error && html` <${Text} class="reply" value=${entry.error} />`}</td>
             <td>${entry.detail && html`<details><summary>Show</summary><pre><${Text} value=${entry.detail} /></pre></details>`}</td>
           </tr>

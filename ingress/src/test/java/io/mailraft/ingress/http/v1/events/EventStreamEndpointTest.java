@@ -62,7 +62,7 @@ class EventStreamEndpointTest {
             .setUntilMillis(1_900_000_000_000L)
             .build());
     QueueAccess access =
-        new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false, (_, _, _, _) -> {});
+        new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false, _ -> {});
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
     try (BlockingCalls calls =
