@@ -37,6 +37,7 @@ public final class AcmeFollower {
   private final ClusterMembership cluster;
   private final AcmeStore store;
   private final AcmeNames names;
+  private final boolean acceptsTerms;
   private final List<String> listeners;
   private final TlsIdentity identity =
       new TlsIdentity(() -> CertificateSigner.selfSigned("Mailraft is waiting for ACME"));
@@ -59,6 +60,7 @@ public final class AcmeFollower {
     this.cluster = cluster;
     this.store = new AcmeStore(cluster.entries(), secrets);
     this.names = new AcmeNames(config, cluster, store);
+    this.acceptsTerms = config.acme().isPresent();
     this.listeners = config.tlsListeners().getOrDefault(new ListenerCertificate.Acme(), List.of());
   }
 
@@ -178,6 +180,11 @@ public final class AcmeFollower {
     }
     Severity severity = identity.isTemporary() ? Severity.CRITICAL : Severity.WARNING;
     Optional<String> error = failure;
+    // The node stores its own settings only when it has joined.
+    boolean hasAuthority = isEnabled() || acceptsTerms;
+    boolean hasNames =
+        wanted.filter(settings -> !settings.names().isEmpty()).isPresent()
+            || !names.own().isEmpty();
     if (error.isPresent()) {
       findings.add(
           HealthProblem.ofNode(
@@ -186,8 +193,7 @@ public final class AcmeFollower {
               "Cannot load the certificate from ACME",
               error.get(),
               "give all nodes the same secrets key, and restart this one"));
-    } else if (wanted.filter(settings -> !settings.names().isEmpty()).isEmpty()) {
-      boolean hasAuthority = isEnabled();
+    } else if (!hasAuthority || !hasNames) {
       findings.add(
           HealthProblem.ofNode(
               Kind.CERTIFICATE,
