@@ -41,7 +41,7 @@ groups:
         annotations:
           summary: Settings that must be equal differ between the nodes
           description: Mail is treated differently, depending on the node that attempts it or leads its shard.
-          remedy: "\"mailraft status\" names each key, the nodes and their values. Set the same value on all nodes, and restart those that you change."
+          remedy: "\"mailraft status\" names each key, the nodes and their values. Set the same value on all nodes, and restart those that you change, one at a time."
           runbook: docs/operate/alerts/settings-differ.md
 
       - alert: MailraftNoLeader

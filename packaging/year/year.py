@@ -131,7 +131,7 @@ class Year:
                                     f' --acme-directory {surroundings.ACME_DIRECTORY}')
         tokens = [first.run(f'mailraft node token --address {first.address}:7100'), first.run('mailraft node token')]
         for machine, token in zip(self.machines[1:], tokens):
-            machine.run('systemctl stop mailraft && mailraft node join && systemctl start mailraft', token)
+            machine.run('systemctl stop mailraft && mailraft node join', token)
             self.publish_records(machine, f'mailraft setup --hostname {machine.hostname} --to ada@example.net --wait 5m')
         self.shop, self.newsletter = (self.add_customer(each) for each in (customers.Shop, customers.Newsletter))
         first.run('mailraft secret set ledger', f'whsec_{secrets.token_hex(16)}')

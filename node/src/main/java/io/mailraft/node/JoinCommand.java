@@ -14,6 +14,7 @@ import io.mailraft.queue.model.QueueSettings;
 import io.mailraft.queue.raft.Formats;
 import io.mailraft.queue.recovery.StoppedQueue;
 import io.mailraft.runtime.file.TextFiles;
+import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.join.ClusterJoin;
 import java.io.Console;
 import java.io.IOException;
@@ -39,7 +40,7 @@ import picocli.CommandLine.Option;
       "         [--address HOST:PORT] [--replace NAME] [-d DIR | -c FILE]"
     },
     description =
-        "Makes this machine a node of the cluster that created the token (\"mailraft node token\"). Writes the settings and keys from the cluster to the data directory. Waits up to two minutes if the other nodes are starting. Start the node afterwards. If interrupted, run the command again.",
+        "Makes this machine a node of the cluster that created the token (\"mailraft node token\"). Writes the settings and keys from the cluster to the data directory. Waits up to two minutes if the other nodes are starting. Then run \"mailraft setup\", or start the node. If interrupted, run the command again.",
     footer =
         "Exit status: 0 if the node can be started, 2 for a wrong command line, 74 if the cluster refuses or cannot be reached, 78 for invalid settings.")
 final class JoinCommand extends LocalCommand {
@@ -156,7 +157,12 @@ final class JoinCommand extends LocalCommand {
         return true;
       }
     }
-    out.println("start it with: " + startCommand());
+    out.println(
+        "start it with ports for clients: "
+            + ShellCommand.of("mailraft setup")
+            + nodeOptions()
+            + "\nor with its present settings: "
+            + startCommand());
     out.println(
         "it then copies the queue from the other nodes; \"mailraft status\" shows the progress");
     return false;

@@ -60,7 +60,9 @@ public final class ClusterNotices {
                             "mailraft message retry --zone %s --reason TEXT", zone))));
     for (String setting : queue.health().unequalSettings()) {
       all.add(
-          warning(setting, "set the same value on all nodes, and restart those that you change"));
+          warning(
+              setting,
+              "set the same value on all nodes, and restart those that you change, one at a time"));
     }
     recommendations().forEach(notice -> all.add(problem(notice)));
     return all;

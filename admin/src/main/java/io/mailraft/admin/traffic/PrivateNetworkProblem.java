@@ -45,7 +45,7 @@ final class PrivateNetworkProblem {
             .setCause("at the last attempt, their addresses were not in delivery.allowedNetworks")
             .setRemedy(
                 "if the hosts are yours, add their networks to delivery.allowedNetworks in"
-                    + " mailraft.yaml, restart each node, and run \"mailraft message retry --category routing_dns --reason TEXT\"."
+                    + " mailraft.yaml, restart one node at a time, and run \"mailraft message retry --category routing_dns --reason TEXT\"."
                     + " The log has the addresses (host refused). Otherwise, cancel the mail, or let it expire")
             .setDeliveries(waitingByHost.values().stream().mapToLong(Long::longValue).sum())
             .build());

@@ -6,6 +6,7 @@ import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.AddKeyRequest;
 import io.mailraft.api.admin.ApplyDocumentRequest;
 import io.mailraft.api.admin.ApplyDocumentResponse;
+import io.mailraft.api.admin.CertificatesGrpc;
 import io.mailraft.api.admin.ChangeDomainRequest;
 import io.mailraft.api.admin.CheckDomainRequest;
 import io.mailraft.api.admin.CheckDomainResponse;
@@ -17,6 +18,7 @@ import io.mailraft.api.admin.GetAccountRequest;
 import io.mailraft.api.admin.GetDocumentRequest;
 import io.mailraft.api.admin.GetDocumentResponse;
 import io.mailraft.api.admin.GetDomainRequest;
+import io.mailraft.api.admin.ListCertificatesRequest;
 import io.mailraft.api.admin.ListDomainsRequest;
 import io.mailraft.api.admin.NodeStatus;
 import io.mailraft.api.admin.Role;
@@ -26,11 +28,9 @@ import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.api.client.AdminRefusedException;
 import io.mailraft.api.client.CurrentUser;
-import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.ClusterDocumentYaml;
 import io.mailraft.config.problem.ConfigException;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.yaml.YamlEditor;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
@@ -40,7 +40,6 @@ import io.mailraft.runtime.shell.ShellCommand;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.URI;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -52,7 +51,6 @@ final class ClusterSetup {
   private static final String REASON = "mailraft setup";
   private static final String ALL_ACCOUNTS = "*";
   private static final String DEFAULT_ACCOUNT = "app";
-  private static final List<String> ACME_NAMES = List.of("acme", "names");
   private static final List<String> POOL = List.of("zones", "default", "pool");
 
   private final AdminCommand command;
@@ -100,58 +98,17 @@ final class ClusterSetup {
     command.notices(applied.getWarningsList());
   }
 
-  /**
-   * Adds a name to the certificate of the cluster. The operator has accepted the terms.
-   *
-   * @param formerNames earlier host names of this node, which the new one replaces
-   * @param directory empty keeps the certificate authority
-   */
-  void setAcmeName(String hostname, List<String> formerNames, Optional<URI> directory)
-      throws AdminException, ConfigException, SetupException {
-    GetDocumentResponse current = document();
-    Optional<AcmeSettings> acme = ClusterDocumentYaml.parse(current.getYaml(), DOCUMENT).acme();
-    YamlEditor document = YamlEditor.of(current.getYaml(), DOCUMENT);
-    if (acme.filter(present -> present.names().contains(hostname)).isEmpty()) {
-      document = document.append(ACME_NAMES, hostname);
-    }
-    if (acme.isEmpty()) {
-      document = document.set(List.of("acme", "acceptTerms"), true);
-    }
-    if (directory.isPresent()) {
-      document = document.set(List.of("acme", "directory"), directory.get().toString());
-    }
-    List<String> notices = new ArrayList<>();
-    for (String name : formerNames) {
-      if (!name.equals(hostname)
-          && acme.filter(present -> present.names().contains(name)).isPresent()) {
-        // Other nodes can have the same host name, and their settings are not known here.
-        Optional<YamlEditor> without =
-            status().getNodesCount() == 1 ? withoutAcmeName(document, name) : Optional.empty();
-        document = without.orElse(document);
-        notices.add(
-            without.isPresent()
-                ? "The certificate no longer has the former host name %s. Clients must use %s."
-                    .formatted(name, hostname)
-                : "The former host name %s stays in acme.names, because it may still be in use. Remove it with \"mailraft config edit\" before you delete its DNS records."
-                    .formatted(name));
-      }
-    }
-    apply(current, document, "the certificate for " + hostname);
-    command.notices(notices);
-  }
-
-  /**
-   * Removes a name from {@code acme.names}. Returns empty if other settings use the name, for
-   * example the URL for unsubscriptions.
-   */
-  static Optional<YamlEditor> withoutAcmeName(YamlEditor document, String name)
-      throws ConfigException {
-    List<?> names = document.get(ACME_NAMES).orElse("") instanceof List<?> all ? all : List.of();
-    YamlEditor without =
-        document.set(ACME_NAMES, names.stream().filter(each -> !each.equals(name)).toList());
-    // The new host name can contain the former one, so the other names do not count.
-    boolean isUsed = AsciiCase.lower(document.remove(ACME_NAMES).text()).contains(name);
-    return isUsed || !names.contains(name) ? Optional.empty() : Optional.of(without);
+  /** Returns the directory at which the cluster orders its certificate; empty if it orders none. */
+  Optional<URI> authority() throws AdminException {
+    return Optional.of(
+            command
+                .rpc(
+                    CertificatesGrpc.getListCertificatesMethod(),
+                    ListCertificatesRequest.getDefaultInstance())
+                .getAcme()
+                .getDirectory())
+        .filter(directory -> !directory.isEmpty())
+        .map(URI::create);
   }
 
   private StatusResponse status() throws AdminException {

@@ -1,5 +1,7 @@
 package io.mailraft.ops.setup;
 
+import io.mailraft.api.admin.CheckStopRequest;
+import io.mailraft.api.admin.CheckStopResponse;
 import io.mailraft.api.admin.ClusterGrpc;
 import io.mailraft.api.admin.DocumentsGrpc;
 import io.mailraft.api.admin.EffectiveSettingsRequest;
@@ -11,6 +13,7 @@ import io.mailraft.config.LoadedConfig;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.ops.cluster.NodeCanStopCommand;
 import io.mailraft.ops.command.AdminCommand;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
@@ -169,6 +172,30 @@ final class LocalNode {
     }
   }
 
+  /** Refuses settings for which a node that the majority needs would have to restart. */
+  void checkRestart(LoadedConfig wanted)
+      throws AdminException, IOException, InterruptedException, SetupException {
+    String refusal;
+    if (runsWith(wanted)) {
+      return;
+    } else if (settingsInForce().isPresent()) {
+      CheckStopResponse check =
+          command.rpc(ClusterGrpc.getCheckStopMethod(), CheckStopRequest.getDefaultInstance());
+      if (check.getObstacle().isEmpty()) {
+        return;
+      }
+      refusal = NodeCanStopCommand.text(check);
+    } else if (isService && hasProcess()) {
+      refusal = "The majority may need the node, which runs, but does not answer: " + reason;
+    } else {
+      return;
+    }
+    throw new SetupException(
+        "the new settings need a restart. Nothing was changed.\n"
+            + refusal
+            + "\nWith --force, the node restarts nevertheless.");
+  }
+
   /**
    * Makes the node run with the settings, and waits until it accepts mail. If the service does not
    * start with them, it returns to the previous ones.
@@ -196,7 +223,8 @@ final class LocalNode {
 
   private void restart(LoadedConfig wanted, SetupFile file)
       throws AdminException, IOException, InterruptedException, SetupException {
-    command.out().println("Restarting the service mailraft ...");
+    boolean ran = hasProcess();
+    command.out().println((ran ? "Restarting" : "Starting") + " the service mailraft ...");
     ProgramResult restart = ProgramResult.of("systemctl", "restart", UNIT);
     command.disconnect();
     Deadline deadline = new Deadline(START_MAX);
@@ -212,6 +240,13 @@ final class LocalNode {
     String log =
         ProgramResult.of("journalctl", "--unit=" + UNIT, "--lines=8", "--output=cat").output();
     String failure = "the service does not start:\n" + (restart.output() + "\n" + log).strip();
+    if (!ran) {
+      // With the previous settings, a new node would join the majority without its listeners.
+      ProgramResult stop = ProgramResult.of("systemctl", "stop", UNIT);
+      throw new SetupException(
+          (failure + "\n" + stop.output()).strip()
+              + (file.revert() ? "\nThe previous settings are restored." : ""));
+    }
     if (!file.revert()) {
       throw new SetupException(failure);
     }

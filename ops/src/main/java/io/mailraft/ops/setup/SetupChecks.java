@@ -83,8 +83,7 @@ final class SetupChecks {
         CERTIFICATE,
         usable.map(each -> "the one from " + each.getIssuer() + " is in use; ").orElse("")
             + (error.isEmpty() ? "the order has not ended yet" : "the order has failed: " + error),
-        "the Internet must reach port 80 of each name in acme.names of the cluster document; see"
-            + " docs/operate/certificates.md");
+        "the Internet must reach port 80 of each name; see docs/operate/certificates.md");
   }
 
   private static List<CertificateInfo> ofAcme(ListCertificatesResponse state) {

@@ -15,6 +15,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.config.node.ListenerCertificate;
+import io.mailraft.config.node.MembershipFile;
 import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.problem.ConfigException;
 import io.mailraft.config.value.DomainName;
@@ -28,6 +29,7 @@ import io.mailraft.ops.command.ExitStatus;
 import io.mailraft.ops.command.Terminal;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,6 +55,8 @@ import picocli.CommandLine.Option;
       "The API key is printed once, as soon as the certificate and the DKIM record work. The command"
           + " can be repeated, and then keeps what its options do not name. It writes"
           + " conf.d/zz-setup.yaml, and restarts the service if necessary.",
+      "On a further machine, run it after \"mailraft node join\"; it then starts the node. It refuses"
+          + " a restart while the other nodes would have no majority.",
       "Exit status: 0 if no check failed; 1 if something remains to be done; 2 if an option is wrong"
           + " or missing; 3 if the node cannot be reached."
     })
@@ -79,17 +83,7 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
       description = "Account that sends from the domain (default: its owner, or app).")
   private Optional<String> givenAccount = Optional.empty();
 
-  @Option(
-      names = "--accept-terms",
-      description =
-          "Get the certificate by ACME, and accept the terms of service of the certificate authority.")
-  private boolean acceptsTerms;
-
-  @Option(
-      names = "--acme-directory",
-      paramLabel = "URL",
-      description = "Directory of another certificate authority than Let's Encrypt.")
-  private Optional<URI> acmeDirectory = Optional.empty();
+  @Mixin private AcmeOptions acme = new AcmeOptions();
 
   @Mixin private ListenerOptions listeners = new ListenerOptions();
 
@@ -114,6 +108,11 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
           "Time to wait for the DNS records, and for a restart by hand (default: 1h on a terminal,"
               + " otherwise 0s).")
   private Optional<String> givenWait = Optional.empty();
+
+  @Option(
+      names = "--force",
+      description = "Also restart a node that the majority needs. No node accepts mail meanwhile.")
+  private boolean force;
 
   @Override
   public Integer call() throws AdminException, IOException, InterruptedException {
@@ -151,37 +150,63 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
     String hostname = hostname(terminal, editor, own.config());
     node.awaitService();
     boolean runs = node.settingsInForce().isPresent();
-    String domain = domain(terminal, hostname, runs ? cluster.onlyDomain() : Optional.empty());
-    ListenerOptions.Change change =
-        listeners.apply(editor, file.text().isEmpty(), own, hostname, acceptsTerms);
-    LoadedConfig wanted = file.load(change.text());
-    MailraftConfig config = wanted.config();
-    boolean usesAcme = config.tlsListeners().containsKey(new ListenerCertificate.Acme());
-    Optional<AcmeSettings> acme = runs ? cluster.settings().acme() : Optional.empty();
-    if (usesAcme) {
-      askForConsent(terminal, acme);
+    // Only after its start can a node that has joined ask the cluster for domain and authority.
+    boolean asksLater = !runs && Files.exists(MembershipFile.in(own.config().node().dataDir()));
+    if (!asksLater || givenDomain.isPresent()) {
+      givenDomain =
+          Optional.of(domain(terminal, hostname, runs ? cluster.onlyDomain() : Optional.empty()));
     }
-    checkPorts(node, own.config(), config, usesAcme && acme.isEmpty());
-
-    if (!change.text().equals(file.text())) {
-      file.check(change.text());
-      Optional<String> former =
-          ListenerOptions.hostname(editor).filter(name -> !name.equals(hostname));
-      if (usesAcme && former.isPresent()) {
-        file.addFormerName(former.get());
+    ListenerOptions.Change change =
+        listeners.apply(editor, file.text().isEmpty(), own, hostname, acme.acceptsTerms());
+    String text = change.text();
+    MailraftConfig config = file.load(text).config();
+    boolean usesAcme = config.tlsListeners().containsKey(new ListenerCertificate.Acme());
+    Optional<URI> inForce = runs ? cluster.authority() : Optional.empty();
+    if (usesAcme && (!asksLater || acme.directory().isPresent())) {
+      checkAuthority((runs ? cluster.settings() : config.document()).acme());
+      Optional<URI> accepted =
+          config
+              .acme()
+              .map(AcmeSettings::directory)
+              .or(() -> runs ? inForce : config.document().acme().map(AcmeSettings::directory));
+      try {
+        text = acme.apply(YamlEditor.of(text, file.path().toString()), accepted, terminal).text();
+      } catch (IllegalArgumentException e) {
+        throw invalid(String.valueOf(e.getMessage()), e);
       }
-      file.write(change.text());
+    }
+    LoadedConfig wanted = file.load(text);
+    checkPorts(node, own.config(), config, usesAcme && inForce.isEmpty());
+    boolean isChanged = !text.equals(file.text());
+    if (isChanged) {
+      file.check(text);
+    }
+    if (!force) {
+      node.checkRestart(wanted);
+    }
+
+    if (isChanged) {
+      file.write(text);
       out().println("Wrote " + file.path() + ".");
       change.notes().forEach(note -> out().println(ConsoleText.printable(note)));
     }
     node.activate(wanted, file, wait);
+    if (usesAcme && wanted.config().acme().isEmpty() && cluster.authority().isEmpty()) {
+      throw new SetupException(
+          "the cluster gets no certificate by ACME; run this again with --cert and --key, or with"
+              + " --accept-terms");
+    }
+    String domain =
+        givenDomain.isPresent()
+            ? givenDomain.get()
+            : domain(terminal, hostname, cluster.onlyDomain());
     String account = cluster.addDomain(domain, givenAccount);
     DomainInfo records =
         awaitRecords(cluster, records(terminal, cluster, domain, hostname), hostname, wait);
 
     SetupChecks checks = new SetupChecks(this, hostname);
     CheckFinding certificate =
-        usesAcme ? order(cluster, file, checks, records, hostname) : checks.certificateFiles();
+        usesAcme ? order(cluster, checks, records, hostname) : checks.certificateFiles();
     FirstMessage first =
         new FirstMessage(
             config, hostname, account, domain, givenRecipient.orElse("postmaster@" + domain));
@@ -208,12 +233,11 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
 
   private void checkOptions() {
     refuseJson();
-    if (listeners.hasFiles() && (acceptsTerms || acmeDirectory.isPresent())) {
-      throw invalid("give either --cert and --key, or the options for ACME");
-    }
     publicAddress.ifPresent(this::checkAddress);
     try {
-      acmeDirectory = acmeDirectory.map(URI::toString).map(AcmeSettings::parseDirectory);
+      if ((acme.directory().isPresent() || acme.acceptsTerms()) && listeners.hasFiles()) {
+        throw invalid("give either --cert and --key, or the options for ACME");
+      }
     } catch (IllegalArgumentException e) {
       throw invalid("--acme-directory: " + e.getMessage(), e);
     }
@@ -276,20 +300,13 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
     return DomainName.of(text).filter(name -> name.indexOf('.') > 0 && HostNames.isName(name));
   }
 
-  private void askForConsent(Terminal terminal, Optional<AcmeSettings> present) {
-    Optional<URI> accepted = present.map(AcmeSettings::directory);
-    URI directory = acmeDirectory.or(() -> accepted).orElse(AcmeSettings.LETS_ENCRYPT);
-    if (acceptsTerms || accepted.equals(Optional.of(directory))) {
-      return;
-    }
-    String terms =
-        directory.equals(AcmeSettings.LETS_ENCRYPT)
-            ? "the terms of Let's Encrypt (https://letsencrypt.org/repository/)"
-            : "the terms of the certificate authority at " + directory;
-    if (!terminal.confirms("Get a certificate, and accept " + terms + "?")) {
-      throw invalid(
-          "a certificate is needed: accept %s with --accept-terms, or give --cert and --key"
-              .formatted(terms));
+  /** Refuses an authority that the section of the cluster document would override. */
+  private void checkAuthority(Optional<AcmeSettings> ofDocument) throws SetupException {
+    Optional<URI> other = ofDocument.map(AcmeSettings::directory);
+    if (other.isPresent() && acme.directory().isPresent() && !other.equals(acme.directory())) {
+      throw new SetupException(
+          "--acme-directory: the cluster document names %s; change acme.directory with \"mailraft config edit\". Nothing was changed."
+              .formatted(other.get()));
     }
   }
 
@@ -405,21 +422,28 @@ public final class SetupCommand extends AdminCommand implements Callable<Integer
   }
 
   private CheckFinding order(
-      ClusterSetup cluster, SetupFile file, SetupChecks checks, DomainInfo domain, String hostname)
-      throws AdminException, ConfigException, IOException, InterruptedException, SetupException {
-    // Authorities limit failed orders, and one name without an address fails those of all nodes.
+      ClusterSetup cluster, SetupChecks checks, DomainInfo domain, String hostname)
+      throws AdminException, InterruptedException {
+    // Authorities limit failed orders.
     if (domain.getHostRecordsList().stream()
         .filter(record -> !record.getType().equals("PTR"))
         .noneMatch(record -> List.of(PUBLISHED, "differs").contains(record.getStatus()))) {
       return finding(
           FAIL,
           CERTIFICATE,
-          "not ordered, because DNS has no address for " + hostname,
+          "none can be issued, because DNS has no address for " + hostname,
           "publish its A record");
     }
-    cluster.setAcmeName(hostname, file.formerNames(), acmeDirectory);
-    file.clearFormerNames();
-    return checks.orderCertificate();
+    CheckFinding result = checks.orderCertificate();
+    cluster
+        .authority()
+        .filter(used -> !used.equals(acme.directory().orElse(used)))
+        .ifPresent(used ->
+            notices(
+                List.of(
+                    "The certificate authority stays %s while node.acme of another node names it."
+                        .formatted(used))));
+    return result;
   }
 
   /** Prints all checks, and returns whether one has failed. */

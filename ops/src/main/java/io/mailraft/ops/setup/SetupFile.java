@@ -35,7 +35,6 @@ final class SetupFile {
   private final Path directory;
   private final Path file;
   private final Path previous;
-  private final Path formerNames;
 
   /** Work with settings in another directory. */
   @FunctionalInterface
@@ -51,7 +50,6 @@ final class SetupFile {
     this.directory = this.settings.resolveSibling("conf.d");
     this.file = directory.resolve(NAME);
     this.previous = directory.resolve("." + NAME + ".previous");
-    this.formerNames = directory.resolve("." + NAME + ".former-names");
   }
 
   Path path() {
@@ -150,23 +148,6 @@ final class SetupFile {
     Files.deleteIfExists(temporary);
     Files.writeString(temporary, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
     DurableFiles.rename(publish(temporary), target);
-  }
-
-  /** Returns the host names of earlier runs that the certificate may still have. */
-  List<String> formerNames() throws IOException {
-    return Files.exists(formerNames) ? Files.readAllLines(formerNames) : List.of();
-  }
-
-  /** Keeps a host name that is being replaced, because a later run may order the certificate. */
-  void addFormerName(String hostname) throws IOException {
-    replace(
-        formerNames,
-        String.join(
-            "\n", Stream.concat(formerNames().stream(), Stream.of(hostname)).distinct().toList()));
-  }
-
-  void clearFormerNames() throws IOException {
-    Files.deleteIfExists(formerNames);
   }
 
   /** Records that the node runs with the file. */

@@ -60,20 +60,9 @@ class SetupFileTest {
     assertThat(config.consoleListener().orElseThrow().listen()).hasToString("127.0.0.1:8080");
     assertThat(config.delivery().helo()).contains(HOST);
     assertThat(ListenerOptions.hostname(file.editor())).contains(HOST);
-  }
-
-  @Test
-  void former_host_names_last_until_they_are_cleared() throws Exception {
-    setup(HOST, true);
-    file.addFormerName("a.example.com");
-    file.addFormerName("b.example.com");
-    file.addFormerName("a.example.com");
-    assertThat(new SetupFile(settings).formerNames())
-        .containsExactly("a.example.com", "b.example.com");
-    assertThat(ConfigLoader.load(settings).delivery().helo()).contains(HOST);
-
-    file.clearFormerNames();
-    assertThat(file.formerNames()).isEmpty();
+    assertThat(config.smtp().getFirst().postmaster())
+        .as("notifications take their names from the first listener")
+        .isEqualTo("postmaster@" + HOST);
   }
 
   @Test

@@ -72,6 +72,6 @@ public final class SharedSettings {
                 key + " is ",
                 key.equals(SHARDS)
                     ? "; if this lasts, run \"mailraft shard increase --to N\" with the largest number, on a node that has fewer"
-                    : "; set the same value on all nodes, and restart those that you change"));
+                    : "; set the same value on all nodes, and restart those that you change, one at a time"));
   }
 }

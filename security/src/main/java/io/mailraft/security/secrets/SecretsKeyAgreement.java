@@ -107,7 +107,7 @@ public final class SecretsKeyAgreement {
       if (!hasOwnKey) {
         return Optional.of(
             ("node %s has the secrets key %s, and %s has %s in %s; copy the file from the node with which"
-                    + " the first secret was stored to all others, and restart those")
+                    + " the first secret was stored to all others, and restart those one at a time")
                 .formatted(
                     other,
                     keys.get().fingerprints().getFirst(),

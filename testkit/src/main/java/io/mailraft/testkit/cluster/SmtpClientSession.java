@@ -94,11 +94,21 @@ public final class SmtpClientSession implements AutoCloseable {
    * @return the session that replaces this one
    */
   public SmtpClientSession startTls(SSLContext context) throws IOException {
+    return startTls(
+        plain -> context.getSocketFactory().createSocket(plain, null, plain.getPort(), true));
+  }
+
+  /** Source of a TLS socket on top of a connection. */
+  @FunctionalInterface
+  public interface TlsLayer {
+    Socket over(Socket plain) throws IOException;
+  }
+
+  /** Like {@link #startTls(SSLContext)}, for a client with TLS parameters of its own. */
+  public SmtpClientSession startTls(TlsLayer tls) throws IOException {
     try {
       requirePositive(command("STARTTLS"));
-      SmtpClientSession secured =
-          new SmtpClientSession(
-              context.getSocketFactory().createSocket(socket, null, socket.getPort(), true));
+      SmtpClientSession secured = new SmtpClientSession(tls.over(socket));
       requirePositive(secured.command("EHLO load.example"));
       return secured;
     } catch (IOException e) {
