@@ -876,6 +876,41 @@ class ConsoleTest {
   }
 
   @Test
+  void the_dialogs_of_a_domain_keep_no_input_and_send_only_what_the_user_has_changed() {
+    for (String name : List.of("first", "second", "third")) {
+      console.call(
+          "PUT", "accounts/owner-" + name, "{'account': {'roles': ['SEND']}, 'create': true}");
+    }
+    console.show("domains");
+    console.button("Add domain").click();
+    field("Name").fill("edited.example");
+    field("Owners").fill("owner-first");
+    console.button("Save").click();
+    assertThat(page.locator("dialog")).hasCount(0);
+    console.show("domains/edited.example");
+    console.button("Edit domain").click();
+    field("Owners").fill("abandoned");
+    console.button("Back").click();
+
+    console.button("Edit domain").click();
+    assertThat(field("Owners")).hasValue("owner-first");
+    console.call("PUT", "domains/edited.example", "{'addOwners': ['owner-second'], 'share': true}");
+    field("Owners").fill("owner-first, owner-third");
+    console.button("Save").click();
+    assertThat(page.locator("dialog [role=alert]")).containsText("belongs to owner-first");
+    field("Share it").check();
+    console.button("Save").click();
+    assertThat(page.locator(".facts").first())
+        .containsText("owner-first, owner-second, owner-third");
+
+    console.button("New key").click();
+    console.call("DELETE", "domains/edited.example?release=true", "");
+    console.button("Create key").click();
+    assertThat(page.locator("dialog [role=alert]")).containsText("there is no domain");
+    page.keyboard().press("Escape");
+  }
+
+  @Test
   void a_node_without_a_call_says_so() {
     page.route(
         "**/v1/admin/domains",
