@@ -135,9 +135,7 @@ final class DocumentNames {
   List<String> notices() {
     return unknown.isEmpty() || accounts.get().isEmpty()
         ? List.of()
-        : warnings().stream()
-            .map("the cluster document has a name without effect in "::concat)
-            .toList();
+        : warnings().stream().map("the cluster document has an unknown name in "::concat).toList();
   }
 
   private List<String> lines(Map<Name, String> names) {

@@ -33,6 +33,9 @@ class AccountRemovalTest {
       quotas: { accounts: { shop: { recipients: [100/day] } } }
       """;
 
+  /** The removal does not edit the document, so a notice asks the operator to do that. */
+  private static final String LEFTOVER = "quotas.accounts: there is no account shop";
+
   /** Lists in which an operator would find the account or its objects. */
   private static final List<String> LISTS =
       List.of("accounts", "problems", "status", "suppressions", "sessions", "webhooks", "quotas");
@@ -78,8 +81,13 @@ class AccountRemovalTest {
         Await.until(
             TIMEOUT,
             "no trace in " + list,
-            () -> !json(operator.get("/v1/admin/" + list)).toString().contains("shop"));
+            () ->
+                !json(operator.get("/v1/admin/" + list))
+                    .toString()
+                    .replace(LEFTOVER, "")
+                    .contains("shop"));
       }
+      node.awaitProblem(LEFTOVER);
       assertThat(json(operator.get("/v1/messages/" + scheduled)).at("/deliveries/0/state").asText())
           .isEqualTo("held");
       assertThat(operator.get("/v1/admin/domains").body())

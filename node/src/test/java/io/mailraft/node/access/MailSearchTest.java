@@ -43,6 +43,7 @@ class MailSearchTest {
             .script(this::reply)
             .start(
                 """
+                zones: { default: { $SINK }, other: { $SINK } }
                 notifications: { default: [] }
                 senders: { automation: [{ when: unknown_recipients, above: 50%, minimum: 100, do: suspend }] }
                 """);
@@ -173,8 +174,15 @@ class MailSearchTest {
       assertThat(replies(query).findValuesAsText("id")).as(query).containsExactly(late);
     }
     assertThat(replies("account=club&toMillis=" + timeOf(late).toEpochMilli())).hasSize(1);
-    for (String other : List.of("account", "receiver", "source", "zone", "senderDomain", "tag")) {
-      assertThat(replies(other + "=other")).as(other).isEmpty();
+    for (String other :
+        List.of(
+            "account=support",
+            "receiver=other",
+            "source=other",
+            "zone=other",
+            "senderDomain=other.club.example",
+            "tag=other")) {
+      assertThat(replies(other)).as(other).isEmpty();
     }
     assertThat(reader.get("/v1/admin/statistics/replies?cursor=1.2").statusCode()).isEqualTo(400);
   }

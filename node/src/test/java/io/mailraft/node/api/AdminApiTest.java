@@ -304,7 +304,7 @@ class AdminApiTest {
 
   @Test
   void live_calls_have_the_parameters_of_other_calls() throws Exception {
-    String call = "/v1/admin/queue?by=zone&selection.zones=default&selection.zones=other";
+    String call = "/v1/admin/queue?by=zone&selection.tags=first&selection.tags=other";
     assertThat(firstLiveEvent("reader", call)).contains("\"status\":200", "\"rows\":[");
     assertThat(firstLiveEvent("reader", "/v1/admin/queue?selection.colour=red"))
         .contains("\"status\":400", "no parameter");
