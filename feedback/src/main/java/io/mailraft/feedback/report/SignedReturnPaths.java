@@ -116,7 +116,8 @@ public final class SignedReturnPaths implements ReturnPaths {
       return Optional.empty();
     }
     // All attempts have the same return path, because greylisting hosts compare it.
-    long ageNanos = System.nanoTime() - claim.message().bornNanos();
+    // The wait for a later time, for a release or for the end of an outage is no part of the age.
+    long ageNanos = System.nanoTime() - claim.message().bornNanos() - claim.uncounted().toNanos();
     long bornMillis = clock.millis() - TimeUnit.NANOSECONDS.toMillis(ageNanos);
     ReturnPath path =
         new ReturnPath(
