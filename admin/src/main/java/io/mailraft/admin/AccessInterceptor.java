@@ -23,6 +23,7 @@ import io.mailraft.admin.call.Redaction;
 import io.mailraft.api.admin.Access;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.client.AdminClient;
+import io.mailraft.queue.control.RestoreState;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.CommittedChanges;
 import io.mailraft.runtime.limit.WindowCounter;
@@ -159,6 +160,7 @@ final class AccessInterceptor implements ServerInterceptor {
     private final Caller caller;
     private final boolean isAudited;
     private final boolean needsMajority;
+    private final boolean needsWholeData;
 
     /** The request without secrets, until it is in the audit log. */
     private Optional<Message> change = Optional.empty();
@@ -170,6 +172,7 @@ final class AccessInterceptor implements ServerInterceptor {
       super(call);
       this.caller = caller;
       this.isAudited = needed.getAudited();
+      this.needsWholeData = needed.getAudited() && !needed.getDuringRestore();
       this.needsMajority = needed.getAudited() && !needed.getWithoutMajority();
     }
 
@@ -189,6 +192,11 @@ final class AccessInterceptor implements ServerInterceptor {
           try {
             if (needsMajority) {
               data.catchUp();
+            }
+            if (needsWholeData && data.isRestoring()) {
+              throw ErrorStatus.error(
+                  Status.FAILED_PRECONDITION,
+                  RestoreState.INCOMPLETE + "; wait for \"mailraft restore FILE\", or repeat it");
             }
             super.onHalfClose();
           } catch (QueueException e) {

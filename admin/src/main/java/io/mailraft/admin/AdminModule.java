@@ -173,7 +173,8 @@ public final class AdminModule {
             security.keyAgreement(),
             context.clock(),
             version,
-            backupHistory);
+            backupHistory,
+            audit);
     TrafficService traffic =
         new TrafficService(
             queue,
@@ -246,7 +247,7 @@ public final class AdminModule {
                     accountRemovals),
                 accountRemovals)),
         audit,
-        NodeData.of(queue.freshness(), queue.changes()));
+        NodeData.of(queue));
   }
 
   private RewritingRpc rewritingTrial() {
@@ -315,7 +316,7 @@ public final class AdminModule {
             policy.access().sessions(),
             (account, address) -> audit.add(account, address, "begin session", account))
         .register(server);
-    new SingleSignOnCalls(policy.access().sessions(), openId, audit::add).register(server);
+    new SingleSignOnCalls(policy.access().sessions(), openId, audit).register(server);
   }
 
   /**

@@ -8,6 +8,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.mailraft.admin.audit.AuditEntries;
+import io.mailraft.api.admin.AuditChange;
 import io.mailraft.api.admin.BackupPart;
 import io.mailraft.api.admin.BackupsGrpc;
 import io.mailraft.api.admin.BeginRestoreRequest;
@@ -23,6 +25,7 @@ import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.recovery.BackupRestorer;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -32,6 +35,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -47,6 +51,9 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   /** A waiting backup keeps deleted mail on the disk. */
   private static final Duration STALL_MAX = Duration.ofMinutes(5);
 
+  /** Kinds of changes in the audit log that a restore does not undo. */
+  private static final Set<String> KINDS_OF_NODES = Set.of("cluster", "node", "drain");
+
   private final MailraftConfig config;
   private final QueueAdministration queue;
   private final SecretsKey key;
@@ -54,6 +61,7 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   private final InstantSource clock;
   private final String version;
   private final BackupHistory history;
+  private final AuditEntries audit;
   private final Semaphore backups = new Semaphore(BACKUPS_MAX);
 
   /**
@@ -66,7 +74,9 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
       SecretsKeyAgreement agreement,
       InstantSource clock,
       String version,
-      BackupHistory history) {
+      BackupHistory history,
+      AuditEntries audit) {
+    this.audit = audit;
     this.history = history;
     this.config = config;
     this.queue = queue;
@@ -80,10 +90,6 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
   public void createBackup(CreateBackupRequest request, StreamObserver<BackupPart> observer) {
     RequestTexts.checkAuthor(request.getAuthor());
     String outdated = catchUp(request);
-    if (queue.restorer().restore().filter(restore -> !restore.getComplete()).isPresent()) {
-      throw error(
-          Status.FAILED_PRECONDITION, "the restore of this cluster is incomplete; repeat it first");
-    }
     if (queue.documents().present().version() == 0) {
       throw error(
           Status.FAILED_PRECONDITION,
@@ -228,10 +234,24 @@ public final class BackupService extends BackupsGrpc.BackupsImplBase {
           }
           new RestoreKeys(key, request.getKeysList())
               .check(request, header, record(request.getEnd()).getEnd(), agreement);
+          checkUnchanged();
           queue.restorer().begin(header, request.getWithoutSecrets());
           LOG.info("restore begins backup={}", header.getId());
           return BeginRestoreResponse.getDefaultInstance();
         });
+  }
+
+  /** A restore deletes the entries of the nodes. Only the audit log shows those of an operator. */
+  private void checkUnchanged() throws QueueException {
+    if (queue.restorer().restore().isEmpty()) {
+      Optional<AuditChange> change =
+          audit.changes().filter(each -> !KINDS_OF_NODES.contains(each.getKind())).findFirst();
+      if (change.isPresent()) {
+        throw BackupRestorer.inUse(
+            "an operator's change of the "
+                + (change.get().getKind() + " " + change.get().getName()).strip());
+      }
+    }
   }
 
   private static BackupRecord record(ByteString bytes) {

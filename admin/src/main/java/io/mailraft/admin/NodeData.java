@@ -1,5 +1,6 @@
 package io.mailraft.admin;
 
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.ChangeBarrier;
 import io.mailraft.queue.replica.ReplicaFreshness;
@@ -16,9 +17,19 @@ interface NodeData {
   /** See {@link ReplicaFreshness#outdatedReason}. */
   Optional<String> outdatedReason();
 
+  /** Returns whether a restore is incomplete. */
+  boolean isRestoring();
+
   /** Returns the data in the replicas of this node. */
-  static NodeData of(ReplicaFreshness freshness, ChangeBarrier changes) {
+  static NodeData of(QueueAdministration queue) {
+    ReplicaFreshness freshness = queue.freshness();
+    ChangeBarrier changes = queue.changes();
     return new NodeData() {
+      @Override
+      public boolean isRestoring() {
+        return queue.cluster().isRestoring();
+      }
+
       @Override
       public void catchUp() throws QueueException {
         freshness.catchUp();

@@ -37,6 +37,7 @@ import io.mailraft.config.problem.UnknownName;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.model.RestoreHold;
 import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.selection.DeliverySelection;
 import io.mailraft.queue.selection.SelectionList;
@@ -148,7 +149,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         .setReply(status.reply())
         .setLateBounce(status.lateBounce())
         .setComplained(status.complained())
-        .addAllTags(envelope.getTagsList())
+        .addAllTags(RestoreHold.tags(envelope, delivery))
         .build();
   }
 

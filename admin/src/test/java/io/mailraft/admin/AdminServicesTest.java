@@ -110,6 +110,11 @@ class AdminServicesTest {
     public void awaitAllNodes() {}
 
     @Override
+    public boolean isRestoring() {
+      return false;
+    }
+
+    @Override
     public Optional<String> outdatedReason() {
       return isCutOff ? Optional.of("control has no leader") : Optional.empty();
     }

@@ -144,7 +144,9 @@ public final class FeedbackModule implements AutoCloseable {
             queue::settings, security.secrets(), policy.automaticSuppression(), clock);
     this.unsubscribeService =
         new UnsubscribeService(
-            unsubscribeLinks, new UnsubscriptionRecorder(queue, policy.automaticSuppression()));
+            unsubscribeLinks,
+            new UnsubscriptionRecorder(queue, policy.automaticSuppression()),
+            () -> queue.cluster().isRestoring());
   }
 
   /**

@@ -29,6 +29,11 @@ public record ClusterSubmissionRules(
     Consumer<QueueException> onRefused)
     implements SubmissionRules {
   @Override
+  public boolean isRestoring() {
+    return queue.cluster().isRestoring();
+  }
+
+  @Override
   public List<NotificationSettings.Reason> notificationReasons() {
     return queue.settings().orElse(ClusterDocumentSettings.NONE).notifications().byDefault();
   }

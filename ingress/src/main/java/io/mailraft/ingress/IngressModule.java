@@ -15,6 +15,7 @@ import io.mailraft.ingress.submission.SubmissionRules;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
+import io.mailraft.policy.hook.HookChain;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
@@ -105,10 +106,23 @@ public final class IngressModule {
   public void addReportListener(
       SmtpConfig listener, MessageSubmission reports, RecipientDomains recipients)
       throws IOException {
+    SubmissionRules rules =
+        new SubmissionRules() {
+          @Override
+          public boolean isRestoring() {
+            return context.queue().cluster().isRestoring();
+          }
+        };
     add(
         listener,
         new SubmissionPath(
-            context.node(), reports, zones(), context.clock(), new HeapBudget(HeapShare.REPORTS)),
+            context.node(),
+            reports,
+            zones(),
+            context.clock(),
+            new HeapBudget(HeapShare.REPORTS),
+            () -> HookChain.NONE,
+            rules),
         recipients,
         new ListenerSecurity(Optional.empty(), access.security(listener.tls()).identity()));
   }

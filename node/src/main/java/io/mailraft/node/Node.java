@@ -529,6 +529,11 @@ public final class Node implements AutoCloseable {
       }
 
       @Override
+      public boolean isRestoring() {
+        return queue.cluster().isRestoring();
+      }
+
+      @Override
       public Optional<String> diskFault() {
         return queue.diskFault();
       }

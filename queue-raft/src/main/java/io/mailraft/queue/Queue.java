@@ -28,6 +28,7 @@ import io.mailraft.queue.claim.ThrottleClient;
 import io.mailraft.queue.control.AssignmentFollower;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeAssignment;
+import io.mailraft.queue.control.RestoreState;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.grants.SlotRequestThread;
 import io.mailraft.queue.health.FaultCause;
@@ -495,6 +496,7 @@ public final class Queue
     if (!accepting) {
       throw new QueueException(Reason.STOPPING, "this node is stopping");
     }
+    entries.checkNotRestoring();
     Optional<String> hung = hungDisk();
     if (hung.isPresent()) {
       throw new QueueException(Reason.NO_MAJORITY, hung.get());
@@ -815,12 +817,12 @@ public final class Queue
 
   @Override
   public BackupWriter backup() {
-    return new BackupWriter(replicas);
+    return new BackupWriter(replicas, statistics);
   }
 
   @Override
   public BackupRestorer restorer() {
-    return new BackupRestorer(replicas, documents, entries);
+    return new BackupRestorer(replicas, documents, entries, changes);
   }
 
   @Override
@@ -938,6 +940,9 @@ public final class Queue
     if (!ids.isDone()) {
       return Optional.of("this node has not joined the cluster");
     }
+    if (cluster().isRestoring()) {
+      return Optional.of(RestoreState.INCOMPLETE);
+    }
     // A replica that gets no entries forgets its leader at times, although the group has one.
     Optional<String> fault = diskFault().or(replicas.progress()::laggingReplicas);
     if (fault.isPresent()) {
@@ -958,6 +963,9 @@ public final class Queue
     Optional<String> hung = hungDisk();
     if (hung.isPresent()) {
       return hung;
+    }
+    if (cluster().isRestoring()) {
+      return Optional.of(RestoreState.INCOMPLETE);
     }
     if (!replicas.availability().isCutOff()
         && !replicas.shardsForMail().stream()

@@ -1,6 +1,7 @@
 package io.mailraft.admin.audit;
 
 import io.mailraft.admin.call.Caller;
+import io.mailraft.api.admin.AuditChange;
 import io.mailraft.api.admin.AuditEntry;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
@@ -90,6 +91,11 @@ public final class AuditEntries implements AuditLog, Audit {
       entries.deleteUnchanged(entries.all(CHANGES, lastKept).map(Row::deletion));
       entries.deleteUnchanged(entries.all(NAMESPACE, lastKept).map(Row::deletion));
     }
+  }
+
+  /** Returns the changes of all entries, the newest first. */
+  public Stream<AuditChange> changes() {
+    return entries.all(CHANGES, "").flatMap(row -> row.value().getChangesList().stream());
   }
 
   /** Returns the beginning of the keys of a time. The newest entries are the first ones. */

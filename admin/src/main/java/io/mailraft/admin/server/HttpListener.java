@@ -23,10 +23,12 @@ import io.mailraft.ingress.http.HttpAuthenticator;
 import io.mailraft.ingress.http.JsonErrorHandler;
 import io.mailraft.ingress.http.LocalHostGuard;
 import io.mailraft.ingress.http.OriginCheck;
+import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.ingress.http.connection.ConnectionAdmission;
 import io.mailraft.ingress.http.connection.GuardedServers;
 import io.mailraft.ingress.http.connection.OpenResponseLimit;
 import io.mailraft.ingress.http.connection.SharedResponse;
+import io.mailraft.ingress.http.server.ApiError;
 import io.mailraft.ingress.http.server.RequestEnd;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.account.Account;
@@ -61,6 +63,15 @@ final class HttpListener {
   private static final String ALIVE = "/healthz";
   private static final String READY = "/readyz";
   private static final String SCRAPE = "/metrics";
+
+  /** Precedes the authentication, which would refuse the accounts that are not restored yet. */
+  private static final ApiError RESTORING =
+      new ApiError(
+          HttpStatus.SERVICE_UNAVAILABLE,
+          "ServiceUnavailable",
+          "the service is being restored; try again later",
+          Optional.empty(),
+          Optional.of(Duration.ofSeconds(30)));
 
   /** On shutdown, the server closes after no request has arrived for this time. */
   private static final Duration QUIET = Duration.ofMillis(50);
@@ -121,7 +132,7 @@ final class HttpListener {
     ServerBuilder server =
         builder(new ConnectionAdmission(config, HeapShare.HTTP_CONNECTIONS))
             .errorHandler(new JsonErrorHandler());
-    guard(server);
+    guard(server, health);
     server
         .service(ALIVE, (context, request) -> liveness(health.stall()))
         .service(READY, (context, request) -> readiness(context, health))
@@ -182,9 +193,10 @@ final class HttpListener {
   }
 
   /**
-   * The decorator that is added last runs first: limit, Origin, allow list, authentication, Host.
+   * The decorator that is added last runs first: limit, Origin, allow list, restore,
+   * authentication, Host.
    */
-  private void guard(ServerBuilder server) {
+  private void guard(ServerBuilder server, NodeHealth node) {
     if (metricsOnly) {
       // Beyond loopback, monitoring systems use host names that the node cannot know.
       if (config.listen().isLoopback()) {
@@ -207,10 +219,27 @@ final class HttpListener {
         .ifPresent(authenticator ->
             server.decorator(
                 exceptConsole(new HttpAuthenticator(authenticator, config.auth(), publicPaths))));
+    server.decorator((delegate, context, request) ->
+        node.isRestoring() && !isServedDuringRestore(context)
+            ? JsonErrorHandler.respond(context.path(), RESTORING)
+            : delegate.serve(context, request));
     server.decorator(this::checkAllowList);
     server.decorator(new OriginCheck(config.names()));
     server.decorator(HttpListener::addSecurityHeaders);
     server.decorator(new OpenResponseLimit());
+  }
+
+  private static boolean isServedDuringRestore(ServiceRequestContext context) {
+    return isForOperators(context) || Set.of(ALIVE, READY, SCRAPE).contains(context.path());
+  }
+
+  /**
+   * Returns whether a request is for the web console, the admin API or the login of an operator.
+   */
+  static boolean isForOperators(ServiceRequestContext context) {
+    return ConsoleFiles.contains(context)
+        || context.path().startsWith("/v1/admin/")
+        || context.path().startsWith(SessionCalls.PATH);
   }
 
   private static HttpResponse checkSendersOnly(

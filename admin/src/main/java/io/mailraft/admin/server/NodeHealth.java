@@ -16,6 +16,11 @@ public interface NodeHealth {
     return Optional.empty();
   }
 
+  /** Returns whether a restore is incomplete. Called on event loops. */
+  default boolean isRestoring() {
+    return false;
+  }
+
   /** Returns why the node makes no progress; empty if it does. Called on event loops. */
   default Optional<String> stall() {
     return Optional.empty();

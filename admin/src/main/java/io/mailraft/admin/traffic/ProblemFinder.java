@@ -8,6 +8,8 @@ import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ListProblemsResponse;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.Selection;
+import io.mailraft.api.backup.BackupHeader;
+import io.mailraft.api.backup.StoredRestore;
 import io.mailraft.api.link.Fault;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredWebhook;
@@ -45,7 +47,9 @@ import io.mailraft.queue.traffic.TrafficHistory.LastResults;
 import io.mailraft.runtime.flow.Sender;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -152,6 +156,13 @@ final class ProblemFinder {
     recent.ifPresent(gaps::addMissingShards);
     List<Problem> problems = new ArrayList<>();
     addGroups(problems);
+    if (queue.cluster().isRestoring()) {
+      // All other findings would be those of a part of the data.
+      return ListProblemsResponse.newBuilder()
+          .addAllProblems(problems)
+          .addProblems(restore())
+          .build();
+    }
     addNodes(answers, problems);
     addZones(problems);
     List<SiteView> views = sites.views(answers, "", HOUR);
@@ -241,6 +252,23 @@ final class ProblemFinder {
                           : ". If the disks of a shard are lost, run \"mailraft shard recover SHARD\""))
               .build());
     }
+  }
+
+  private Problem restore() {
+    BackupHeader backup =
+        queue
+            .restorer()
+            .restore()
+            .map(StoredRestore::getBackup)
+            .orElseGet(BackupHeader::getDefaultInstance);
+    return problem(
+            CRITICAL,
+            "restore",
+            "A restore is incomplete, so no mail is accepted or delivered",
+            "it runs or was interrupted; its backup is of "
+                + Instant.ofEpochMilli(backup.getCreatedMillis()).truncatedTo(ChronoUnit.SECONDS),
+            "wait for \"mailraft restore FILE\", or repeat it with the same file")
+        .build();
   }
 
   private Problem shardOut(String shard, List<String> unreachable) {

@@ -13,6 +13,7 @@ import io.mailraft.ingress.http.server.RequestEnd;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * Answers all requests to the listener for unsubscriptions. The last segment of the path is the
@@ -28,8 +29,14 @@ public final class UnsubscribeService implements HttpService {
 
   private final UnsubscribeLinks links;
   private final UnsubscriptionRecorder recorder;
+  private final BooleanSupplier isRestoring;
 
-  public UnsubscribeService(UnsubscribeLinks links, UnsubscriptionRecorder recorder) {
+  /**
+   * @param isRestoring returns whether a restore is incomplete, so that the key can be a wrong one
+   */
+  public UnsubscribeService(
+      UnsubscribeLinks links, UnsubscriptionRecorder recorder, BooleanSupplier isRestoring) {
+    this.isRestoring = isRestoring;
     this.links = links;
     this.recorder = recorder;
   }
@@ -46,7 +53,7 @@ public final class UnsubscribeService implements HttpService {
           "Use GET or POST.");
     }
     Optional<byte[]> key = links.key();
-    if (key.isEmpty()) {
+    if (key.isEmpty() || isRestoring.getAsBoolean()) {
       return unavailable();
     }
     String path = context.path();

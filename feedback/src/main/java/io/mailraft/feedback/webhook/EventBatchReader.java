@@ -1,5 +1,6 @@
 package io.mailraft.feedback.webhook;
 
+import io.mailraft.api.stored.EventKind;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.model.QueueException;
@@ -131,7 +132,13 @@ final class EventBatchReader implements AutoCloseable {
   }
 
   private Optional<RequestFormat.Entry> encode(StreamPage.Item item) {
-    return RequestFormat.includes(endpoint.format(), item.event()) && selector.matches(item.event())
+    // The endpoint has got the acceptance of restored mail from the cluster of the backup.
+    boolean isRepeated =
+        item.event().what().getKind() == EventKind.EVENT_ACCEPTED
+            && item.event().message().envelope().getCounted();
+    return !isRepeated
+            && RequestFormat.includes(endpoint.format(), item.event())
+            && selector.matches(item.event())
         ? Optional.of(format.encode(endpoint, item))
         : Optional.empty();
   }

@@ -151,7 +151,8 @@ public final class JsonErrorHandler implements ServerErrorHandler {
         new ApiError(status, code, error, Optional.empty(), Optional.empty()));
   }
 
-  static HttpResponse respond(String path, ApiError apiError) {
+  /** Returns the response for an error. */
+  public static HttpResponse respond(String path, ApiError apiError) {
     ResponseHeadersBuilder headers = ResponseHeaders.builder(apiError.status());
     apiError
         .retryAfter()

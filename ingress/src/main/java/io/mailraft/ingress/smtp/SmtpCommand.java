@@ -29,7 +29,9 @@ abstract class SmtpCommand implements Command {
   public final void execute(String engineLine, Session session) {
     SmtpSession smtpSession = ((ClientSocket) session.getSocket()).smtpSession();
     try {
-      if (!verb.countsAsProgress() && smtpSession.isWithoutMailTooLong()) {
+      if (smtpSession.isRestoring()) {
+        smtpSession.reply(Reply.RESTORING);
+      } else if (!verb.countsAsProgress() && smtpSession.isWithoutMailTooLong()) {
         smtpSession.reply(Reply.NO_MAIL);
       } else {
         run(smtpSession, smtpSession.line().argument());

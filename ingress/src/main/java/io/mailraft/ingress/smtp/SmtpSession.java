@@ -123,12 +123,21 @@ final class SmtpSession {
     return refusal.isEmpty();
   }
 
+  /** Returns whether the session must end, because a restore is incomplete. */
+  boolean isRestoring() {
+    return listenerContext.context().isRestoring();
+  }
+
   /**
    * Calls the hooks for the connection. Called once, before the banner.
    *
    * @return whether the client may begin a session; otherwise, the session has ended
    */
   boolean passesHooks() {
+    if (isRestoring()) {
+      refuseConnection(Reply.RESTORING);
+      return false;
+    }
     try (HookChain hooks = listenerContext.context().hooks()) {
       if (hooks.hasConnectHooks()) {
         connectDecision =

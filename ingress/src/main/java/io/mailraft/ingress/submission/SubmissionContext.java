@@ -66,6 +66,11 @@ public final class SubmissionContext {
     return path.hooks().get();
   }
 
+  /** See {@link SubmissionRules#isRestoring}. */
+  public boolean isRestoring() {
+    return rules().isRestoring();
+  }
+
   /** Returns the size limits of messages. */
   public MessageLimits limits() {
     return rules().untrustedAccounts() ? limits.forUntrustedAccounts() : limits;

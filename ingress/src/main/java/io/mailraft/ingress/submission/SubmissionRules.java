@@ -17,6 +17,11 @@ public interface SubmissionRules {
   /** The defaults. */
   SubmissionRules NONE = new SubmissionRules() {};
 
+  /** Returns whether a restore is incomplete, so that no client may be served (I18). */
+  default boolean isRestoring() {
+    return false;
+  }
+
   /** Returns when senders get notifications who did not request others (RFC 3461). */
   default List<NotificationSettings.Reason> notificationReasons() {
     return List.of();

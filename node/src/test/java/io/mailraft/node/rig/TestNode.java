@@ -267,7 +267,7 @@ public final class TestNode implements AutoCloseable {
     stopping.ifPresent(Node::close);
   }
 
-  Node instance() {
+  public Node instance() {
     return node.orElseThrow();
   }
 

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Restores a backup into a new cluster. Refuses to change a cluster that is in use.",
       "A backup with a passphrase contains the key for its secrets, which are then encrypted again with the key of the new cluster. For other backups, the nodes need the key file of the former cluster.",
-      "A changed or incomplete file is refused before anything is restored. An interrupted restore can be repeated with the same file.",
+      "A changed or incomplete file is refused before anything is restored. Until the restore is complete, the cluster accepts and delivers no mail; repeat an interrupted one with the same file.",
       "Exit status: 0; 1 if the file is damaged or the cluster refuses it; 2 if the command line is"
           + " wrong; 3 if the node cannot be reached."
     })
@@ -92,7 +92,7 @@ public final class RestoreCommand extends AdminCommand implements Callable<Integ
           after the backup. To see and release them:
             mailraft message list --tag restored
             mailraft message release --tag restored --reason 'restored'
-          Messages that were held before the backup have the tag restored-held.\
+          Deliveries that were held before the backup have the tag restored-held.\
           """
               .formatted(end.getMessages(), end.getDeliveries()));
     }

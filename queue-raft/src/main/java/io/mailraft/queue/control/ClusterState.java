@@ -21,6 +21,7 @@ import java.util.stream.Stream;
  *     have to be returned
  * @param turn number of the current turn. It selects the nodes that can use a limit that is too
  *     small for all nodes, and grows with the timestamps of the log
+ * @param isRestoring whether a restore has begun and is incomplete
  */
 public record ClusterState(
     long index,
@@ -31,7 +32,8 @@ public record ClusterState(
     Map<String, NodeDrain> drains,
     MemberList members,
     List<NodeRecord> former,
-    long turn) {
+    long turn,
+    boolean isRestoring) {
 
   /** Creates a state without automatic actions and draining nodes. */
   public ClusterState(
@@ -49,7 +51,8 @@ public record ClusterState(
         Map.of(),
         MemberList.NONE,
         List.of(),
-        turn);
+        turn,
+        false);
   }
 
   /** Creates a state without suspensions. */
@@ -66,7 +69,8 @@ public record ClusterState(
         && actions.equals(other.actions)
         && drains.equals(other.drains)
         && members.equals(other.members)
-        && former.equals(other.former);
+        && former.equals(other.former)
+        && isRestoring == other.isRestoring;
   }
 
   /** Returns the automatic actions that have an effect. No mail leaves a suspended zone (I10). */
@@ -85,7 +89,8 @@ public record ClusterState(
         next.active(nodes, members),
         members,
         former,
-        turn);
+        turn,
+        isRestoring);
   }
 
   /**

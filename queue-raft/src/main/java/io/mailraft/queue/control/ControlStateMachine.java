@@ -1,6 +1,7 @@
 package io.mailraft.queue.control;
 
 import io.mailraft.api.actions.StoredAction;
+import io.mailraft.api.backup.StoredRestore;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.GrantQuota;
@@ -118,6 +119,11 @@ public final class ControlStateMachine implements ReplicatedState {
           MEMBERS,
           key -> Optional.of(key).filter(MEMBERS_KEY::equals),
           all -> all.getOrDefault(MEMBERS_KEY, MemberList.NONE));
+  private final CachedEntries<String, StoredRestore, Boolean> isRestoring =
+      new CachedEntries<>(
+          RestoreState.NAMESPACE,
+          Optional::of,
+          all -> !all.values().stream().allMatch(StoredRestore::getComplete));
   private final CachedEntries<WarmUpKey, StoredWarmUp, WarmUpSteps> warmUps =
       new CachedEntries<>(WARM_UPS, WarmUpKey::ofCounter, WarmUpSteps::new);
 
@@ -263,6 +269,7 @@ public final class ControlStateMachine implements ReplicatedState {
     actions.load(store);
     drains.load(store);
     members.load(store);
+    isRestoring.load(store);
     warmUps.load(store);
     warmUpSteps = warmUps.current();
     // The log index of the last change is unknown after a snapshot was installed. The next entry
@@ -333,7 +340,8 @@ public final class ControlStateMachine implements ReplicatedState {
             drains.current().active(present, members.current()),
             members.current(),
             nodes.values().stream().filter(NodeRecord::isFormer).toList(),
-            turn);
+            turn,
+            isRestoring.current());
     current = view;
     listeners.forEach(listener -> listener.accept(view));
   }
@@ -374,11 +382,19 @@ public final class ControlStateMachine implements ReplicatedState {
         yield new ApplyResult.Accepted(at.index(), valid.getGrantsCount());
       }
       case WRITE_ENTRIES -> {
+        if (isRestoring.current()
+            && at.level() >= RestoreState.LEVEL
+            && !RestoreState.allows(record.getWriteEntries().getChangesList())) {
+          yield new ApplyResult.Refused(at.index(), RestoreState.INCOMPLETE);
+        }
         ApplyResult result = entries.write(record.getWriteEntries(), at, batch);
         if (result instanceof ApplyResult.Accepted(long _, long written) && written > 0) {
           changed |= suspendedTargets.apply(record.getWriteEntries());
           changed |= actions.apply(record.getWriteEntries());
           changed |= drains.apply(record.getWriteEntries());
+          boolean wasRestoring = isRestoring.current();
+          changed |=
+              isRestoring.apply(record.getWriteEntries()) && isRestoring.current() != wasRestoring;
           if (warmUps.apply(record.getWriteEntries())) {
             warmUpSteps = warmUps.current();
           }
@@ -556,7 +572,12 @@ public final class ControlStateMachine implements ReplicatedState {
     ControlStateMachine empty = new ControlStateMachine();
     for (CachedEntries<?, ?, ?> cached :
         List.of(
-            empty.suspendedTargets, empty.actions, empty.drains, empty.members, empty.warmUps)) {
+            empty.suspendedTargets,
+            empty.actions,
+            empty.drains,
+            empty.members,
+            empty.isRestoring,
+            empty.warmUps)) {
       var _ = cached.apply(write);
     }
   }

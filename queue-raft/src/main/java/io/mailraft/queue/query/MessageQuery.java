@@ -8,6 +8,7 @@ import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.MessageSummary;
+import io.mailraft.queue.model.RestoreHold;
 import io.mailraft.queue.shard.TimelineReader;
 import io.mailraft.queue.shard.TimelineReader.Source;
 import io.mailraft.queue.shard.row.SubjectWords;
@@ -139,7 +140,7 @@ public record MessageQuery(
           .<Source>map(Source.Recipient::new)
           .toList();
     }
-    if (tag.isPresent()) {
+    if (tag.isPresent() && !hasTagOfHold()) {
       return List.of(new Source.Tag(tag.get()));
     }
     if (!subjectWords.isEmpty()) {
@@ -157,17 +158,23 @@ public record MessageQuery(
   }
 
   boolean hasDeliveryConditions() {
-    return recipient.isPresent() || zone.isPresent() || state.isPresent();
+    return recipient.isPresent() || zone.isPresent() || state.isPresent() || hasTagOfHold();
+  }
+
+  private boolean hasTagOfHold() {
+    return tag.filter(RestoreHold::isTag).isPresent();
+  }
+
+  private boolean matchesTag(List<String> tags) {
+    return tag.map(wanted -> tags.stream().anyMatch(each -> TimelineReader.same(wanted, each)))
+        .orElse(true);
   }
 
   boolean matches(MessageSummary message) {
     return sender
             .filter(wanted -> !AddressFilter.of(wanted).matches(message.envelope().getSender()))
             .isEmpty()
-        && tag.filter(wanted ->
-                message.envelope().getTagsList().stream()
-                    .noneMatch(each -> TimelineReader.same(wanted, each)))
-            .isEmpty()
+        && (hasTagOfHold() || matchesTag(message.envelope().getTagsList()))
         && messageId
             .filter(wanted ->
                 !TimelineReader.same(
@@ -180,9 +187,10 @@ public record MessageQuery(
         && SubjectWords.contains(message.envelope(), subjectWords);
   }
 
-  boolean matches(ListedDelivery listed) {
+  boolean matches(MessageSummary message, ListedDelivery listed) {
     StoredDelivery row = listed.delivery();
     return recipient.filter(wanted -> !isTo(row, wanted)).isEmpty()
+        && matchesTag(RestoreHold.tags(message.envelope(), row))
         && zone.filter(wanted -> !wanted.equals(row.getZone())).isEmpty()
         && state.filter(wanted -> wanted != State.of(listed)).isEmpty();
   }

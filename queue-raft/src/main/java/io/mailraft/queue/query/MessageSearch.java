@@ -145,11 +145,11 @@ final class MessageSearch {
     List<ListedDelivery> matching = new ArrayList<>();
     if (seqs.stream().allMatch(seq -> seq > 0)) {
       for (int seq : seqs) {
-        matching.addAll(matching(history.deliveries(id, seq, 1)));
+        matching.addAll(matching(message.get(), history.deliveries(id, seq, 1)));
       }
     } else {
       int most = query.hasDeliveryConditions() ? DELIVERIES_MAX : LISTED_MAX;
-      matching.addAll(matching(history.deliveries(id, 1, most)));
+      matching.addAll(matching(message.get(), history.deliveries(id, 1, most)));
     }
     if (!matching.isEmpty() || !query.hasDeliveryConditions()) {
       List<ListedDelivery> listed = matching.stream().limit(LISTED_MAX).toList();
@@ -160,8 +160,8 @@ final class MessageSearch {
     }
   }
 
-  private List<ListedDelivery> matching(List<ListedDelivery> rows) {
+  private List<ListedDelivery> matching(MessageSummary message, List<ListedDelivery> rows) {
     checks += rows.size();
-    return rows.stream().filter(query::matches).toList();
+    return rows.stream().filter(row -> query.matches(message, row)).toList();
   }
 }

@@ -1,61 +1,74 @@
 package io.mailraft.queue.recovery;
 
+import static io.mailraft.queue.control.RestoreState.KEY;
+import static io.mailraft.queue.control.RestoreState.NAMESPACE;
+
 import com.google.protobuf.ByteString;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.backup.StoredRestore;
 import io.mailraft.api.log.EntryBackup;
+import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
 import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.KeyValueTable;
-import io.mailraft.queue.control.Namespace;
+import io.mailraft.queue.control.RestoreState;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.model.RestoreHold;
 import io.mailraft.queue.operation.ClusterDocuments;
 import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.Formats;
+import io.mailraft.queue.replica.ChangeBarrier;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.store.ReadView;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Restore of a new cluster from a backup. Its records go through the logs, and can be applied
  * again, so that an interrupted restore can be repeated (I10).
+ *
+ * <p>The restore first stores its entry, which closes the cluster (I18). It then deletes what the
+ * nodes have created by themselves, such as the domains of key files, and writes the records. Each
+ * write of entries has the condition that the restore is still in this step, so a second command
+ * with the same file does no harm.
  */
 public final class BackupRestorer {
-  private static final Namespace<StoredRestore> NAMESPACE =
-      Namespace.of("backup", StoredRestore.parser(), EntryBackup.BACKUP_OMITTED);
-  private static final String KEY = "restore";
-
-  /** Tag of restored messages. */
-  private static final String TAG = "restored";
-
-  /** Tag of restored messages that an operator or hook had held before the backup. */
-  private static final String HELD_BEFORE_TAG = "restored-held";
-
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final long DELETED_BYTES = 64 << 10;
+
+  /** Format level from which a backup says whether its statistics contain a message. */
+  private static final int COUNTED_LEVEL = 2;
 
   private final NodeReplicas replicas;
   private final ClusterDocuments documents;
   private final KeyValueStore entries;
+  private final ChangeBarrier changes;
 
-  public BackupRestorer(NodeReplicas replicas, ClusterDocuments documents, KeyValueStore entries) {
+  public BackupRestorer(
+      NodeReplicas replicas,
+      ClusterDocuments documents,
+      KeyValueStore entries,
+      ChangeBarrier changes) {
     this.replicas = replicas;
     this.documents = documents;
     this.entries = entries;
+    this.changes = changes;
   }
 
   /** Returns the restore of this cluster; empty if it was not restored. */
@@ -89,34 +102,97 @@ public final class BackupRestorer {
                   backup.getShards(),
                   backup.getShards()));
     }
-    Optional<StoredRestore> earlier = restore();
-    if (earlier.isEmpty()) {
-      Optional<String> use = use();
-      if (use.isPresent()) {
-        throw refused("only a new cluster can be restored, but this one has " + use.get());
-      }
-    } else if (earlier.get().getComplete()) {
-      throw refused(
-          "this cluster was already restored from backup " + earlier.get().getBackup().getId());
-    } else if (!earlier.get().getBackup().getId().equals(backup.getId())) {
-      throw refused(
-          "the restore of backup %s is incomplete; repeat it, or create a new cluster"
-              .formatted(earlier.get().getBackup().getId()));
+    var _ =
+        entries.update(
+            NAMESPACE, KEY, earlier -> Optional.of(begun(earlier, backup, withoutSecrets)));
+    if (restore().filter(StoredRestore::getClearing).isPresent()) {
+      clear();
     }
-    String origin =
-        earlier
-            .map(StoredRestore::getOrigin)
-            .orElseGet(() -> HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()));
-    write(
-        StoredRestore.newBuilder()
-            .setOrigin(origin)
-            .setBackup(backup)
-            .setWithoutSecrets(withoutSecrets)
-            .build());
   }
 
-  private void write(StoredRestore restore) throws QueueException {
-    entries.put(NAMESPACE, KEY, restore);
+  private StoredRestore begun(
+      Optional<StoredRestore> earlier, BackupHeader backup, boolean withoutSecrets)
+      throws QueueException {
+    if (earlier.isEmpty()) {
+      checkNew();
+      return StoredRestore.newBuilder()
+          .setOrigin(HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()))
+          .setBackup(backup)
+          .setWithoutSecrets(withoutSecrets)
+          .setClearing(true)
+          .build();
+    }
+    String id = earlier.get().getBackup().getId();
+    if (earlier.get().getComplete()) {
+      throw refused("this cluster was already restored from backup " + id);
+    }
+    if (!id.equals(backup.getId())) {
+      throw refused(
+          "the restore of backup %s is incomplete; repeat it, or create a new cluster"
+              .formatted(id));
+    }
+    return earlier.get().toBuilder().setWithoutSecrets(withoutSecrets).build();
+  }
+
+  /** Deletes the entries of the new cluster. */
+  private void clear() throws QueueException {
+    changes.awaitAllNodes();
+    Optional<String> use = use();
+    if (use.isPresent()) {
+      // A client was faster than the entry of the restore, unless another command has gone on.
+      if (entries
+          .update(NAMESPACE, KEY, found -> found.filter(it -> !it.getClearing()))
+          .changed()) {
+        throw inUse(use.get());
+      }
+    }
+    for (List<EntryChange> page = KeyValueTable.export(view(), Optional.empty(), DELETED_BYTES);
+        !page.isEmpty();
+        page = KeyValueTable.export(view(), Optional.of(page.getLast()), DELETED_BYTES)) {
+      write(
+          StoredRestore::getClearing,
+          page.stream()
+              .filter(RestoreState::replaces)
+              .map(entry -> entry.toBuilder().clearValue().setDelete(true).build())
+              .toList());
+    }
+    var _ =
+        entries.update(
+            NAMESPACE, KEY, found -> found.map(it -> it.toBuilder().clearClearing().build()));
+  }
+
+  private ReadView view() {
+    return replicas.controlClient().group().view();
+  }
+
+  /** Overwrites entries, unless the restore has left a step. */
+  private void write(Predicate<StoredRestore> step, List<EntryChange> writes)
+      throws QueueException {
+    entries.commit(() ->
+        entries
+            .get(NAMESPACE, KEY)
+            .filter(row -> !writes.isEmpty() && step.test(row.value()))
+            .map(row ->
+                Stream.concat(
+                        Stream.of(row.renewal()),
+                        writes.stream().map(change -> KeyValueTable.overwriting(view(), change)))
+                    .toList())
+            .orElse(List.of()));
+  }
+
+  private void checkNew() throws QueueException {
+    Optional<String> use = use();
+    if (use.isPresent()) {
+      throw inUse(use.get());
+    }
+  }
+
+  /** Returns the refusal of a cluster that has something which the restore would delete. */
+  public static QueueException inUse(String use) {
+    return refused(
+        "only a new cluster can be restored, but this one has "
+            + use
+            + "; start its nodes with empty data directories");
   }
 
   private static QueueException refused(String text) {
@@ -132,8 +208,7 @@ public final class BackupRestorer {
       return Optional.of("version " + documents.present().version() + " of the cluster document");
     }
     return List.of("accounts", "suppression").stream()
-        .filter(namespace ->
-            KeyValueTable.hasEntries(replicas.controlClient().group().view(), namespace))
+        .filter(namespace -> KeyValueTable.hasEntries(view(), namespace))
         .findFirst()
         .map(namespace -> namespace.equals("accounts") ? namespace : "a suppression list");
   }
@@ -147,7 +222,7 @@ public final class BackupRestorer {
   public boolean apply(String id, List<BackupRecord> records) throws QueueException {
     StoredRestore current =
         restore()
-            .filter(restore -> restore.getBackup().getId().equals(id))
+            .filter(restore -> restore.getBackup().getId().equals(id) && !restore.getClearing())
             .orElseThrow(() -> refused("no restore of backup " + id + " has begun"));
     if (current.getComplete()) {
       return true;
@@ -158,7 +233,7 @@ public final class BackupRestorer {
         case CHANGE -> apply(record.getChange(), current, pending);
         case END -> {
           await(pending);
-          write(current.toBuilder().setComplete(true).build());
+          complete();
           return true;
         }
         case HEADER, KIND_NOT_SET ->
@@ -169,6 +244,16 @@ public final class BackupRestorer {
     return false;
   }
 
+  /** Opens the cluster. */
+  private void complete() throws QueueException {
+    // What the nodes derive from the entries and the document must be current before they use it.
+    changes.awaitAllNodes();
+    var _ =
+        entries.update(
+            NAMESPACE, KEY, found -> found.map(it -> it.toBuilder().setComplete(true).build()));
+    changes.awaitAllNodes();
+  }
+
   /**
    * @param pending results of records that are not applied yet
    */
@@ -177,7 +262,8 @@ public final class BackupRestorer {
       throws QueueException {
     switch (change.getKindCase()) {
       case WRITE_ENTRIES ->
-          entries.overwrite(
+          write(
+              stored -> !stored.getComplete(),
               change.getWriteEntries().getChangesList().stream()
                   .filter(entry ->
                       !restore.getWithoutSecrets()
@@ -216,26 +302,18 @@ public final class BackupRestorer {
     pending.clear();
   }
 
-  /**
-   * Returns a message whose deliveries are held, because they may have been delivered after the
-   * backup. Its tag selects it for the release.
-   */
+  /** Returns a message whose open deliveries are held. */
   private static StoreMessage held(StoreMessage message, StoredRestore restore) {
-    String reason =
-        "restored from the backup of "
-            + Instant.ofEpochMilli(restore.getBackup().getCreatedMillis())
-                .truncatedTo(ChronoUnit.SECONDS);
+    Instant backup = Instant.ofEpochMilli(restore.getBackup().getCreatedMillis());
     StoreMessage.Builder held = message.toBuilder();
-    boolean heldBefore = false;
     for (Recipient.Builder recipient : held.getRecipientsBuilderList()) {
-      if (recipient.getEnded() != 0) {
-        continue;
+      if (recipient.getEnded() == 0) {
+        recipient.setHeld(RestoreHold.reason(backup, recipient.getHeld()));
       }
-      heldBefore |= !recipient.getHeld().isEmpty();
-      recipient.setHeld(
-          recipient.getHeld().isEmpty() ? reason : reason + "; before, " + recipient.getHeld());
     }
-    held.getEnvelopeBuilder().addTags(heldBefore ? HELD_BEFORE_TAG : TAG);
+    if (restore.getBackup().getLevel() < COUNTED_LEVEL) {
+      held.getEnvelopeBuilder().setCounted(true);
+    }
     return held.build();
   }
 }

@@ -13,11 +13,14 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.shard.OpenMessages;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.statistics.StatisticsCollector;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 
 /**
  * Writer of the replicated state of the cluster as log records that create this state again.
@@ -30,10 +33,15 @@ public final class BackupWriter {
   private static final long ENTRIES_BYTES = 256 << 10;
   private static final int MESSAGES = 100;
 
-  private final NodeReplicas replicas;
+  /** Longest wait for the statistics, which follow the events by a few seconds. */
+  private static final Duration COUNTS_TIMEOUT = Duration.ofSeconds(10);
 
-  public BackupWriter(NodeReplicas replicas) {
+  private final NodeReplicas replicas;
+  private final StatisticsCollector statistics;
+
+  public BackupWriter(NodeReplicas replicas, StatisticsCollector statistics) {
     this.replicas = replicas;
+    this.statistics = statistics;
   }
 
   /** Receiver of the records. */
@@ -54,21 +62,23 @@ public final class BackupWriter {
    */
   public BackupEnd write(boolean queue, Output output) throws IOException, InterruptedException {
     BackupEnd.Builder end = BackupEnd.newBuilder();
+    statistics.awaitCounted(replicas.controlClient().group(), COUNTS_TIMEOUT);
+    IntToLongFunction countedBefore;
     try (Store.Frozen state = replicas.controlClient().group().freeze()) {
+      countedBefore = StatisticsCollector.countedBefore(state);
       output.begin();
       writeEntries(state, output, end);
-      // Last, because nodes create missing secrets as soon as the document needs them.
       writeDocuments(new DocumentHistory(state), output, end);
     }
     if (queue) {
       for (Shard shard : replicas.shards()) {
-        writeMessages(shard, output, end);
+        writeMessages(shard, countedBefore.applyAsLong(shard.number()), output, end);
       }
     }
     return end.build();
   }
 
-  private void writeMessages(Shard shard, Output output, BackupEnd.Builder end)
+  private void writeMessages(Shard shard, long countedBefore, Output output, BackupEnd.Builder end)
       throws IOException, InterruptedException {
     Optional<MessageId> last = Optional.empty();
     do {
@@ -76,7 +86,7 @@ public final class BackupWriter {
         OpenMessages messages = new OpenMessages(shard::damaged, state);
         List<MessageId> page = messages.list(last, MESSAGES);
         for (MessageId id : page) {
-          writeMessage(messages, id, output, end);
+          writeMessage(messages, id, countedBefore, output, end);
         }
         last = page.isEmpty() ? Optional.empty() : Optional.of(page.getLast());
       }
@@ -84,9 +94,9 @@ public final class BackupWriter {
   }
 
   static void writeMessage(
-      OpenMessages messages, MessageId id, Output output, BackupEnd.Builder end)
+      OpenMessages messages, MessageId id, long countedBefore, Output output, BackupEnd.Builder end)
       throws IOException, InterruptedException {
-    Optional<Record> message = messages.message(id);
+    Optional<Record> message = messages.message(id, countedBefore);
     if (message.isPresent()) {
       for (int chunk = 0; chunk < message.get().getStoreMessage().getChunks(); chunk++) {
         output.add(messages.chunk(id, chunk));

@@ -4,6 +4,7 @@ import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupHeader;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.DocumentHistory;
+import io.mailraft.queue.control.RestoreState;
 import io.mailraft.queue.control.UnreadableEntryException;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueSettings;
@@ -17,6 +18,7 @@ import io.mailraft.queue.replica.NodeReplicas;
 import io.mailraft.queue.replica.ShardFactory;
 import io.mailraft.queue.shard.OpenMessages;
 import io.mailraft.queue.shard.Shard;
+import io.mailraft.queue.statistics.StatisticsCollector;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.Store;
 import io.mailraft.queue.store.StoreException;
@@ -32,6 +34,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
@@ -51,6 +54,7 @@ public final class StoppedBackup {
   private final Consumer<String> lines;
   private final BackupEnd.Builder end = BackupEnd.newBuilder();
   private MemberList members = MemberList.NONE;
+  private IntToLongFunction countedBefore = _ -> 0;
 
   /**
    * @param lines gets the time of the data of each shard, and each part that cannot be read
@@ -99,6 +103,11 @@ public final class StoppedBackup {
         header.setCreatedMillis(rows.applied().stampMillis());
       }
       output.begin();
+      if (state.current().isRestoring()) {
+        report("all data: " + RestoreState.INCOMPLETE);
+      }
+      read(replica, () -> countedBefore = StatisticsCollector.countedBefore(rows))
+          .ifPresent(error -> report("control: positions of the statistics: " + error));
       read(replica, () -> BackupWriter.writeEntries(rows, output, end))
           .ifPresent(error -> report("control: accounts, keys and other entries: " + error));
       read(replica, () -> BackupWriter.writeDocuments(new DocumentHistory(rows), output, end))
@@ -236,7 +245,11 @@ public final class StoppedBackup {
           page = page(messages, page.getLast().stem())) {
         for (MessageId id : page.stream().filter(isWanted).toList()) {
           // A restore and an export ignore chunks without a message, and repeated ones.
-          read(replica, () -> BackupWriter.writeMessage(messages, id, output, end))
+          read(
+                  replica,
+                  () ->
+                      BackupWriter.writeMessage(
+                          messages, id, countedBefore.applyAsLong(shard.number()), output, end))
               .ifPresentOrElse(
                   error -> unreadable.put(id, error),
                   () -> {

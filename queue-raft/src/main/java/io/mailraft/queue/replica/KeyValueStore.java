@@ -9,6 +9,7 @@ import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.control.RestoreState;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.raft.ApplyResult;
@@ -109,7 +110,27 @@ public final class KeyValueStore {
     var _ = propose(List.of());
   }
 
+  /** Returns whether the replica of this node has a restore that is incomplete. */
+  public boolean isRestoring() {
+    return stateMachine.current().isRestoring();
+  }
+
+  /**
+   * Refuses a change while a restore is incomplete (I18).
+   *
+   * @throws QueueException if the replica of this node has such a restore
+   */
+  public void checkNotRestoring() throws QueueException {
+    if (isRestoring()) {
+      throw new QueueException(
+          Reason.BUSY, RestoreState.INCOMPLETE, "The service is being restored; try again later");
+    }
+  }
+
   private boolean propose(List<EntryChange> changes) throws QueueException {
+    if (!RestoreState.allows(changes)) {
+      checkNotRestoring();
+    }
     WriteEntries write =
         WriteEntries.newBuilder()
             .setToken(ThreadLocalRandom.current().nextLong())
@@ -277,11 +298,11 @@ public final class KeyValueStore {
   }
 
   /**
-   * Returns whether this node leads the control group. Tasks that one node does for the whole
-   * cluster run on this node. During a leader change, two nodes can return true for a moment, so
-   * the writes of such tasks need conditions.
+   * Returns whether this node does the tasks of the whole cluster: it leads the control group, and
+   * no restore is incomplete (I18). During a leader change, two nodes can return true for a moment,
+   * so the writes of such tasks need conditions.
    */
   public boolean leading() {
-    return client.group().leading();
+    return client.group().leading() && !isRestoring();
   }
 }

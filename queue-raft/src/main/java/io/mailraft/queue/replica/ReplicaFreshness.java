@@ -2,6 +2,7 @@ package io.mailraft.queue.replica;
 
 import io.mailraft.api.log.DropUploads;
 import io.mailraft.api.log.Record;
+import io.mailraft.queue.control.RestoreState;
 import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
@@ -142,6 +143,9 @@ public final class ReplicaFreshness {
                 .findFirst()
                 .map(group -> group.name() + " has no leader"))
         .or(replicas.progress()::outdatedReason)
+        .or(() ->
+            Optional.of(RestoreState.INCOMPLETE)
+                .filter(_ -> replicas.control().current().isRestoring()))
         // A lease is renewed only when this node has applied the renewal. So it also expires if the
         // node knows a leader, but its disk hangs or its process was paused.
         .or(() ->

@@ -16,6 +16,7 @@ import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
+import io.mailraft.queue.model.RestoreHold;
 import io.mailraft.queue.query.DeliveryStatus;
 import io.mailraft.queue.query.MessageQuery;
 import io.mailraft.queue.query.MessageQuery.State;
@@ -253,7 +254,7 @@ public final class DeliverySelection {
     if (isIndexed(recipients)) {
       return spellings(recipients).<Source>map(Source.Recipient::new).toList();
     }
-    if (!tags.isEmpty()) {
+    if (!tags.isEmpty() && tags.stream().noneMatch(RestoreHold::isTag)) {
       return tags.stream().<Source>map(Source.Tag::new).toList();
     }
     if (!subjectWords.isEmpty()) {
@@ -297,6 +298,9 @@ public final class DeliverySelection {
         && (recipients.isEmpty()
             || recipients.stream()
                 .anyMatch(one -> one.matches(delivery.getAddress(), delivery.getDomain())))
+        && (tags.isEmpty()
+            || RestoreHold.tags(row.message().getEnvelope(), delivery).stream()
+                .anyMatch(tag -> tags.stream().anyMatch(one -> TimelineReader.same(one, tag))))
         && matches(row.id().message(), row.message());
   }
 
@@ -319,9 +323,6 @@ public final class DeliverySelection {
         && includes(apiKeys, message.getEnvelope().getApiKey())
         && (senders.isEmpty()
             || senders.stream().anyMatch(one -> one.matches(message.getEnvelope().getSender())))
-        && (tags.isEmpty()
-            || message.getEnvelope().getTagsList().stream()
-                .anyMatch(tag -> tags.stream().anyMatch(one -> TimelineReader.same(one, tag))))
         && SubjectWords.contains(message.getEnvelope(), subjectWords);
   }
 

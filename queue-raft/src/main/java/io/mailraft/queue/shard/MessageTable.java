@@ -160,8 +160,10 @@ final class MessageTable {
         deliveries.createEnded(delivery, rows.get(i), batch);
         continue;
       }
-      traffic.accepted(rows.get(i).getZone());
-      counts.accepted(record.getEnvelope(), rows.get(i), batch);
+      if (!record.getEnvelope().getCounted() || at.level() < 2) {
+        traffic.accepted(rows.get(i).getZone());
+        counts.accepted(record.getEnvelope(), rows.get(i), batch);
+      }
       if (rows.get(i).getState() == DeliveryState.DELIVERY_DEFERRED) {
         deliveries.createDeferred(delivery, rows.get(i), batch);
       } else {

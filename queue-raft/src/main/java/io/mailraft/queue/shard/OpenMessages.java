@@ -52,13 +52,15 @@ public record OpenMessages(Function<String, StoreException> damaged, ReadView vi
   /**
    * Returns the record that makes a message visible. A message with one chunk has its content in
    * the record. Empty if all deliveries have ended.
+   *
+   * @param countedBefore log index before which the statistics contain the events of the shard
    */
-  public Optional<Record> message(MessageId id) {
+  public Optional<Record> message(MessageId id, long countedBefore) {
     StoredMessage message = MessageTable.find(id, view).orElseThrow();
     StoreMessage.Builder record =
         StoreMessage.newBuilder()
             .setId(id.toByteString())
-            .setEnvelope(envelope(message.getEnvelope()))
+            .setEnvelope(envelope(message, countedBefore))
             .setBodyBytes(message.getBodyBytes());
     Map<DeliveryId, DeliveryOperation> pending =
         new ShardReader(view).pendingOperations(id, 1, message.getRecipients());
@@ -102,8 +104,13 @@ public record OpenMessages(Function<String, StoreException> damaged, ReadView vi
   }
 
   /** The notification that a message contains is closed. Each recipient has its time of sending. */
-  private static Envelope envelope(Envelope envelope) {
-    return envelope.toBuilder().clearNotification().clearSendAtMillis().build();
+  private static Envelope envelope(StoredMessage message, long countedBefore) {
+    Envelope envelope = message.getEnvelope();
+    return envelope.toBuilder()
+        .clearNotification()
+        .clearSendAtMillis()
+        .setCounted(envelope.getCounted() || message.getIndex() < countedBefore)
+        .build();
   }
 
   /** Returns the row of a claimed delivery with its pending operation applied (I10). */

@@ -49,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -85,6 +86,7 @@ final class ShardLeader implements AutoCloseable {
   private final DeadlineTask deadlines;
   private final Semaphore planRequests = new Semaphore(0);
   private final AtomicLong completedPlans = new AtomicLong();
+  private final AtomicBoolean isPlanSkipped = new AtomicBoolean();
   private volatile boolean isPlanning;
   private final LongSupplier controlIndex;
   private final Supplier<ClusterState> control;
@@ -164,11 +166,20 @@ final class ShardLeader implements AutoCloseable {
     tasks.every(name + "-requeueing", INTERVAL, this::requeue);
     tasks.every(name + "-fences", Duration.ofNanos(1), this::followLeases);
     tasks.every(name + "-cleanup", cleanupInterval, this::cleanUp);
-    tasks.every(name + "-expiry", INTERVAL, expiry::runIfDue);
-    tasks.every(name + "-deadlines", INTERVAL, deadlines::run);
+    tasks.every(name + "-expiry", INTERVAL, unlessRestoring(expiry::runIfDue));
+    tasks.every(name + "-deadlines", INTERVAL, unlessRestoring(deadlines::run));
     tasks.every(name + "-outages", OutageRecovery.INTERVAL, this::requeueAfterOutages);
-    tasks.every(name + "-delays", INTERVAL, delays::runIfDue);
+    tasks.every(name + "-delays", INTERVAL, unlessRestoring(delays::runIfDue));
     planRequests.release();
+  }
+
+  /** Returns a task that does nothing while a restore is incomplete (I18). */
+  private PeriodicTasks.Task unlessRestoring(PeriodicTasks.Task task) {
+    return () -> {
+      if (!control.get().isRestoring()) {
+        task.run();
+      }
+    };
   }
 
   /**
@@ -194,6 +205,9 @@ final class ShardLeader implements AutoCloseable {
     var _ = leaseChanges.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     leaseChanges.drainPermits();
     fence();
+    if (!control.get().isRestoring() && isPlanSkipped.getAndSet(false)) {
+      planRequests.release();
+    }
   }
 
   /**
@@ -327,9 +341,18 @@ final class ShardLeader implements AutoCloseable {
   }
 
   private List<ClaimDeliveries> plan() {
-    List<ClaimDeliveries> plans = scheduler.plan();
+    List<ClaimDeliveries> plans = planUnlessRestoring(scheduler::plan);
     completedPlans.incrementAndGet();
     return plans;
+  }
+
+  /** Mail that was accepted while a restore began waits for its end (I18). */
+  private List<ClaimDeliveries> planUnlessRestoring(Supplier<List<ClaimDeliveries>> plan) {
+    if (control.get().isRestoring()) {
+      isPlanSkipped.set(true);
+      return List.of();
+    }
+    return plan.get();
   }
 
   /** See {@link Shard#openPlan}. */
@@ -361,7 +384,9 @@ final class ShardLeader implements AutoCloseable {
   private List<RaftGroupHandle.Added> addClaims(List<Record> records) {
     List<StoreMessage> messages =
         records.stream().filter(Record::hasStoreMessage).map(Record::getStoreMessage).toList();
-    return scheduler.planForNewMessages(messages).stream().map(this::added).toList();
+    return planUnlessRestoring(() -> scheduler.planForNewMessages(messages)).stream()
+        .map(this::added)
+        .toList();
   }
 
   private RaftGroupHandle.Added added(ClaimDeliveries plan) {

@@ -21,6 +21,7 @@ import io.mailraft.queue.selection.ShardProposer;
 import io.mailraft.queue.shard.row.CountJournal;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Counts.Counter;
+import io.mailraft.queue.store.ReadView;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -34,7 +35,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -57,6 +60,7 @@ public final class StatisticsCollector {
           "statistics-positions", StoredCountPositions.parser(), EntryBackup.BACKUP_OMITTED);
 
   private static final String KEY = "shards";
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
    * Limit of the average write rate, because the control group also renews the leases. After a
@@ -151,6 +155,45 @@ public final class StatisticsCollector {
       warmUps.review(day);
     }
     trim();
+  }
+
+  /**
+   * Returns for each shard the log index before which the statistics contain its events.
+   *
+   * @param control state of the control group
+   */
+  public static IntToLongFunction countedBefore(ReadView control) {
+    List<Long> next = unchanged(POSITIONS.get(control, KEY)).getNextIndexesList();
+    return shard -> shard < next.size() ? next.get(shard) : 0;
+  }
+
+  /**
+   * Waits until the statistics contain all events that this node has now, or until the timeout.
+   * Does not wait if the control group has no leader.
+   */
+  public void awaitCounted(RaftGroupHandle control, Duration timeout) throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    List<Long> ends = shards.stream().map(shard -> shard.applied().index()).toList();
+    while (control.leader().isPresent()
+        && System.nanoTime() - deadline < 0
+        && IntStream.range(0, ends.size())
+            .anyMatch(shard -> hasUncounted(shard, ends.get(shard)))) {
+      Thread.sleep(POLL_INTERVAL); // Another node may collect, and the wait is rare.
+    }
+  }
+
+  private boolean hasUncounted(int shard, long lastIndex) {
+    AtomicBoolean found = new AtomicBoolean();
+    if (isReadable(shard)) {
+      CountJournal.read(
+          shards.get(shard).view(),
+          nextIndexes(positions()).get(shard),
+          (index, _) -> {
+            found.set(index <= lastIndex);
+            return false;
+          });
+    }
+    return found.get();
   }
 
   private Optional<Row<StoredCountPositions>> positions() {

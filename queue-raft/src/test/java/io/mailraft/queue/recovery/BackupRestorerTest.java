@@ -1,6 +1,7 @@
 package io.mailraft.queue.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.mailraft.api.backup.BackupEnd;
@@ -84,7 +85,11 @@ final class BackupRestorerTest {
       Queue queue = cluster.queue(cluster.notLeading("control"));
       BackupHeader header = BackupHeader.newBuilder().setId(ID).setQueue(true).setShards(2).build();
       queue.restorer().begin(header, false);
-      assertThat(queue.restorer().apply(ID, records)).isTrue();
+      assertThat(
+              queue
+                  .restorer()
+                  .apply(ID, records.stream().map(BackupRestorerTest::ofLevel1).toList()))
+          .isTrue();
       for (String node : cluster.running()) {
         QueueCluster.await("held mail on " + node, () -> held(cluster.queue(node)) == 21);
       }
@@ -96,6 +101,9 @@ final class BackupRestorerTest {
       assertThat(queue.browser(OwnerFilter.WITHOUT_OWNER).message(partly))
           .as("ended for its owner")
           .isEmpty();
+      assertThat(queue.browser().message(partly).orElseThrow().envelope().getCounted())
+          .as("the statistics of an older backup count as complete")
+          .isTrue();
       checkCursors(queue, oldCursor);
       queue.operations().apply(new OperationRequest(Operation.CANCEL, "test"), partly, 2);
       QueueCluster.await("end of the message", () -> queue.browser().message(partly).isEmpty());
@@ -135,6 +143,38 @@ final class BackupRestorerTest {
           .containsExactly(
               tuple(DeliveryState.END_CANCELLED_VALUE, ""), tuple(0, "held: test"), tuple(0, ""));
     }
+  }
+
+  @Test
+  void i18_mail_whose_upload_began_before_the_restore_waits_for_its_end() throws Exception {
+    try (QueueCluster cluster = new QueueCluster(first, 1, 1).startAll()) {
+      Queue queue = cluster.queue("n1");
+      cluster.sink("n1").manner(Sink.Manner.DELIVER);
+      MessageId id;
+      try (Upload upload = queue.begin()) {
+        upload.write(ByteBuffer.wrap(QueueCluster.body(1000)));
+        queue.restorer().begin(BackupHeader.newBuilder().setId(ID).build(), false);
+        id = upload.commit(QueueCluster.envelope(), QueueCluster.recipients(1));
+      }
+      queue.freshness().catchUpShards();
+
+      assertThatThrownBy(queue::begin).hasMessageContaining("is incomplete");
+      assertThat(queue.zones().getOrDefault(QueueCluster.ZONE, DeliveryCounts.ZERO).queued())
+          .isOne();
+      assertThat(cluster.delivered()).isZero();
+
+      BackupRecord end = BackupRecord.newBuilder().setEnd(BackupEnd.getDefaultInstance()).build();
+      assertThat(queue.restorer().apply(ID, List.of(end))).isTrue();
+      QueueCluster.await("the delivery", () -> cluster.deliveredTimes(id, 1) == 1);
+    }
+  }
+
+  private static BackupRecord ofLevel1(BackupRecord record) {
+    BackupRecord.Builder older = record.toBuilder();
+    if (record.getChange().hasStoreMessage()) {
+      older.getChangeBuilder().getStoreMessageBuilder().getEnvelopeBuilder().clearCounted();
+    }
+    return older.build();
   }
 
   /** Submits a message whose second recipient is a blind copy. */

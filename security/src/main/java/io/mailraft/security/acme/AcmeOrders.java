@@ -82,9 +82,7 @@ public final class AcmeOrders {
   private void orderIfDue() throws QueueException, InterruptedException {
     names.publish();
     Optional<View> known = cluster.entries().leading() ? view() : Optional.empty();
-    // A restore can write the cluster document before the certificate.
-    if (known.isEmpty()
-        || cluster.restorer().restore().filter(it -> !it.getComplete()).isPresent()) {
+    if (known.isEmpty()) {
       return;
     }
     names.deleteRemoved();

@@ -77,7 +77,9 @@ public final class DkimTasks {
 
   private void run() throws QueueException {
     logProblem(agreement.problem().orElse(""));
-    files.importNew();
+    if (!entries.isRestoring()) {
+      files.importNew();
+    }
     if (entries.leading()) {
       verifier.verifyDue();
       lastUnused = provided.deleteUnused(lastUnused, PAGE);

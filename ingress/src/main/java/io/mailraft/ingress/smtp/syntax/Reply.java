@@ -22,6 +22,8 @@ public final class Reply {
   public static final Reply NO_MAIL =
       of(421, "4.4.2", "No message for too long, closing connection");
   public static final Reply STOPPING = of(421, "4.3.2", "The service is shutting down");
+  public static final Reply RESTORING =
+      of(421, "4.3.2", "The service is being restored; try again later");
   public static final Reply TOO_MANY_ERRORS =
       of(421, "4.7.0", "Too many errors, closing connection");
   public static final Reply NOT_SMTP =
