@@ -13,6 +13,7 @@ import io.mailraft.queue.recovery.BackupWriter;
 import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretsKey;
 import java.io.IOException;
+import java.security.MessageDigest;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -100,12 +101,18 @@ public final class BackupContent implements BackupWriter.Output {
     parts.accept(encoder.take());
   }
 
+  /** Returns whether a backup is as its node has written it; empty if its key is missing. */
+  public static Optional<Boolean> isAuthentic(SecretsKey key, BackupHeader header, BackupEnd end) {
+    return mac(key, header.getSecretsKey(), end)
+        .map(mac -> MessageDigest.isEqual(mac, end.getMac().toByteArray()));
+  }
+
   /**
    * Returns the authentication code of a backup; empty if this node lacks the key.
    *
    * @param end has the hash of all other records
    */
-  static Optional<byte[]> mac(SecretsKey key, String fingerprint, BackupEnd end) {
+  private static Optional<byte[]> mac(SecretsKey key, String fingerprint, BackupEnd end) {
     return key.mac(
         fingerprint, "mailraft backup", end.toBuilder().clearMac().build().toByteArray());
   }

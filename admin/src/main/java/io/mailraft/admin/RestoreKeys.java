@@ -12,7 +12,6 @@ import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
 
@@ -46,8 +45,9 @@ final class RestoreKeys {
       BackupEnd end,
       SecretsKeyAgreement agreement) {
     String signer = header.getSecretsKey();
-    Optional<byte[]> mac = find(signer).flatMap(key -> BackupContent.mac(key, signer, end));
-    if (mac.isPresent() && !MessageDigest.isEqual(mac.get(), end.getMac().toByteArray())) {
+    Optional<Boolean> isAuthentic =
+        find(signer).flatMap(key -> BackupContent.isAuthentic(key, header, end));
+    if (!isAuthentic.orElse(true)) {
       throw refusal(
           "the backup is not authentic: it was changed after it was written; use another one");
     }
@@ -55,7 +55,7 @@ final class RestoreKeys {
       throw refusal(
           "the backup was written without the key for secrets, so it cannot be authenticated; if the file was kept safe, restore with --unverified");
     }
-    if (mac.isEmpty() && !request.getUnverified()) {
+    if (isAuthentic.isEmpty() && !request.getUnverified()) {
       throw missingKey(
           "the check that nobody has changed the backup needs",
           signer,

@@ -37,6 +37,16 @@ public interface ReturnPaths {
     return Optional.empty();
   }
 
+  /** Returns the envelope sender of a transaction that has only this recipient. */
+  default String sender(Claim claim) {
+    return of(claim).orElseGet(() -> sharedSender(claim));
+  }
+
+  /** Returns the envelope sender of a transaction that has further recipients. */
+  default String sharedSender(Claim claim) {
+    return replacement(claim).orElse(claim.message().sender());
+  }
+
   /** Returns why the envelope sender cannot be determined now; empty if it can. */
   default Optional<SmtpReply> problem(Claim claim) {
     return Optional.empty();

@@ -146,6 +146,7 @@ public final class Main {
           case "node rejoin" -> new RejoinCommand();
           case "node recover" -> new RecoverCommand();
           case "config check" -> new ConfigCheckCommand();
+          case "write-mail" -> new WriteMailCommand();
           case "read-data" -> new ReadDataCommand();
           default -> throw new IllegalArgumentException("unknown command " + name);
         };

@@ -1,5 +1,6 @@
 package io.mailraft.delivery.smtp;
 
+import com.google.common.collect.Lists;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.ReturnPaths;
@@ -39,12 +40,15 @@ public final class ReceivedHeader {
    * @param identifier identifier of the delivery, which becomes a field of its own
    */
   byte[] of(List<? extends Recipient> recipients, Optional<String> identifier) {
-    Claim first = recipients.getFirst().claim();
+    return ofClaims(Lists.transform(recipients, Recipient::claim), identifier);
+  }
+
+  /** Like {@link #of}, for content that leaves without a transaction. */
+  public byte[] ofClaims(List<Claim> claims, Optional<String> identifier) {
+    Claim first = claims.getFirst();
     MessageMetadata message = first.message();
-    boolean single = recipients.size() == 1;
-    boolean utf8 =
-        recipients.stream()
-            .anyMatch(recipient -> message.needsSmtpUtf8(recipient.claim().recipient()));
+    boolean single = claims.size() == 1;
+    boolean utf8 = claims.stream().anyMatch(claim -> message.needsSmtpUtf8(claim.recipient()));
     StringBuilder text = new StringBuilder(256);
     text.append("Received: ");
     if (!message.origin().isEmpty()) {

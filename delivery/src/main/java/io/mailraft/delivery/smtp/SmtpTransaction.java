@@ -227,14 +227,10 @@ public final class SmtpTransaction<R extends Recipient>
         recipients.size() == 1
             ? context.returnPaths().identifier(recipients.getFirst().claim())
             : Optional.empty();
-    Optional<String> returnPath =
-        recipients.size() == 1
-            ? context.returnPaths().of(recipients.getFirst().claim())
-            : Optional.empty();
     this.sender =
-        returnPath
-            .or(() -> context.returnPaths().replacement(recipients.getFirst().claim()))
-            .orElse(message.sender());
+        recipients.size() == 1
+            ? context.returnPaths().sender(recipients.getFirst().claim())
+            : context.returnPaths().sharedSender(recipients.getFirst().claim());
     this.messagesBefore = connection.messages();
     this.skippedTextsBefore = connection.skippedTexts();
     long now = System.nanoTime();

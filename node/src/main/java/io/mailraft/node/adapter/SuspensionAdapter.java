@@ -3,6 +3,7 @@ package io.mailraft.node.adapter;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SuspensionCheck;
 import io.mailraft.queue.control.SuspendedTargets;
+import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.Suspensions;
@@ -16,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Suspensions of the cluster, in the form that delivery needs. */
-final class SuspensionAdapter implements SuspensionCheck {
+public final class SuspensionAdapter implements SuspensionCheck {
   private static final Logger LOG = LoggerFactory.getLogger(SuspensionAdapter.class);
 
   /** Longest time for which a node keeps a claim of a suspended site. */
@@ -39,8 +40,18 @@ final class SuspensionAdapter implements SuspensionCheck {
 
   @Override
   public boolean isSuspended(Claim claim) {
-    return targets.find(Kind.DOMAIN, claim.domain()).isPresent()
-        || (!claim.isCopy() && targets.find(Kind.ACCOUNT, claim.message().account()).isPresent());
+    return target(targets, claim).isPresent();
+  }
+
+  /** Returns the suspended domain or account that stops a claim. */
+  public static Optional<SuspensionTarget> target(SuspendedTargets targets, Claim claim) {
+    if (targets.find(Kind.DOMAIN, claim.domain()).isPresent()) {
+      return Optional.of(new SuspensionTarget(Kind.DOMAIN, claim.domain()));
+    }
+    String account = claim.message().account();
+    return !claim.isCopy() && targets.find(Kind.ACCOUNT, account).isPresent()
+        ? Optional.of(new SuspensionTarget(Kind.ACCOUNT, account))
+        : Optional.empty();
   }
 
   @Override

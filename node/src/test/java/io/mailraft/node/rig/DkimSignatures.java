@@ -43,14 +43,19 @@ public final class DkimSignatures {
 
   /** Returns the domains that have signed a message. Independent programs verify the signatures. */
   public List<String> signers(Received message) throws Exception {
-    String content = new String(message.content(), ISO_8859_1);
+    return signers(message.content());
+  }
+
+  /** Like {@link #signers(Received)}, for the content of a message. */
+  public List<String> signers(byte[] message) throws Exception {
+    String content = new String(message, ISO_8859_1);
     List<String> domains = new ArrayList<>();
     SIGNER
         .matcher(content.substring(0, content.indexOf("\r\n\r\n")))
         .results()
         .forEach(found -> domains.add(found.group(1)));
     if (!domains.isEmpty()) {
-      assertThat(DkimVerifier.errors(records, List.of(message.content()))).isEmpty();
+      assertThat(DkimVerifier.errors(records, List.of(message))).isEmpty();
     }
     return domains;
   }

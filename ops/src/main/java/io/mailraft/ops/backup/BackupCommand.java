@@ -25,7 +25,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -159,23 +158,11 @@ public final class BackupCommand extends AdminCommand implements Callable<Intege
         BackupsGrpc.getCreateBackupMethod(), request, part -> part.getContent().writeTo(out));
   }
 
-  /** Uses another process, because commands run without the libraries of a node. */
   private void readStoppedNode(Path data, OutputStream out, boolean withKeys) throws IOException {
-    String home =
-        Optional.ofNullable(System.getenv("MAILRAFT_HOME"))
-            .orElseThrow(() -> invalid("--data-dir needs the script mailraft"));
-    ProcessBuilder reader =
-        new ProcessBuilder(Path.of(home, "mailraft").toString(), "read-data")
-            .redirectError(ProcessBuilder.Redirect.INHERIT);
+    ProcessBuilder reader = NodeProgram.of(this, "read-data");
     if (withKeys) {
       reader.command().add("--with-keys");
     }
-    for (String name : List.of("--config", "--directory")) {
-      Optional.ofNullable(commandLine().getParseResult().matchedOption(name))
-          .ifPresent(
-              option -> reader.command().addAll(List.of(name, option.stringValues().getLast())));
-    }
-    reader.environment().put("MAILRAFT_BUILD", "no");
     reader
         .environment()
         .put(

@@ -1,5 +1,8 @@
 package io.mailraft.ops.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupRecord;
 import io.mailraft.api.client.AdminException;
 import io.mailraft.ops.command.BaseCommand;
@@ -8,11 +11,12 @@ import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.file.PrivateFiles;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -25,7 +29,9 @@ import picocli.CommandLine.Parameters;
     name = "extract",
     description = {
       "Writes the mail of a backup as plain files, so that another relay can send it. Needs no node.",
-      "Each message becomes ID.eml, without a DKIM signature of the cluster, and ID.json with its sender and the recipients that still wait. Mail that must not leave yet is in the subdirectories held and scheduled, and mail after its deadline in expired.",
+      "Each message becomes ID.eml, and ID.json with its envelope sender and the recipients that still wait. Recipients who get another content or sender have files of their own, like ID.002.eml."
+          + " Mail that the cluster would not send now, like held mail or mail to suppressed recipients, is in subdirectories by the reason.",
+      "With the key for secrets, the mail gets its DKIM signatures, links to unsubscribe and return paths. The key comes from --key-file, from a backup with a passphrase, or from the node on this machine.",
       "Exit status: 0; 1 if the backup is damaged, or the files cannot be written; 2 if the command line is wrong."
     })
 public final class ExtractCommand extends BaseCommand implements Callable<Integer> {
@@ -45,6 +51,19 @@ public final class ExtractCommand extends BaseCommand implements Callable<Intege
       description =
           "Only the mail of these shards, like shard-0,shard-2. For backups of several stopped nodes.")
   private List<String> shards = new ArrayList<>();
+
+  @Option(
+      names = "--key-file",
+      paramLabel = "FILE",
+      description = "Copy of the key for secrets, secrets.key, for a backup that lacks it.")
+  private Optional<Path> keyFile = Optional.empty();
+
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description =
+          "Settings of a node of the cluster, for its users file, its name servers and delivery.tls (default: those of the installed node).")
+  private Optional<Path> settings = Optional.empty();
 
   @Mixin private PassphraseOptions passphrase = new PassphraseOptions();
 
@@ -69,20 +88,9 @@ public final class ExtractCommand extends BaseCommand implements Callable<Intege
         throw invalid("--shard: the shards are " + String.join(", ", known));
       }
       PrivateFiles.createDirectories(directory);
-      try (MessageFiles files =
-          new MessageFiles(
-              directory,
-              InstantSource.system().instant(),
-              shard -> shards.isEmpty() || shards.contains(shard))) {
-        backup.read(batch -> {
-          for (BackupRecord record : batch) {
-            files.add(record.getChange());
-          }
-        });
-        DurableFiles.syncTree(directory);
-        files
-            .counts()
-            .forEach((place, messages) -> out().println(place + ": " + messages + " messages"));
+      if (!write(backup, shards.stream().map(known::indexOf).toList())) {
+        err().println("mailraft: cannot extract; " + directory + " is incomplete");
+        return ExitStatus.FAILED;
       }
       BackupCommand.warnIfIncomplete(backup.header(), backup.end(), err());
       return 0;
@@ -90,5 +98,39 @@ public final class ExtractCommand extends BaseCommand implements Callable<Intege
       err().println("mailraft: cannot extract: " + FileErrors.text(e));
       return ExitStatus.FAILED;
     }
+  }
+
+  /** Returns false if the program of a node has reported a failure. */
+  private boolean write(BackupFile backup, List<Integer> shardNumbers)
+      throws IOException, AdminException {
+    ProcessBuilder writer =
+        NodeProgram.of(this, "write-mail").redirectOutput(ProcessBuilder.Redirect.INHERIT);
+    List<String> words = writer.command();
+    words.addAll(List.of("--to", directory.toAbsolutePath().toString()));
+    keyFile.ifPresent(key -> words.addAll(List.of("--key-file", key.toAbsolutePath().toString())));
+    shardNumbers.forEach(number -> words.addAll(List.of("--shard", number.toString())));
+    // Any user may extract a backup, also one who cannot read the settings of the installed node.
+    writer
+        .environment()
+        .computeIfPresent(
+            "MAILRAFT_SETTINGS",
+            (_, installed) ->
+                settings.isEmpty() && Files.isReadable(Path.of(installed)) ? installed : "");
+    BackupEnd end =
+        backup.isEncrypted() ? backup.end() : backup.end().toBuilder().clearKeys().build();
+    Process process = writer.start();
+    // A write fails only after the process has ended, and the process has printed the cause.
+    try (PrintStream out = new PrintStream(process.getOutputStream(), false, UTF_8)) {
+      BackupRecord.newBuilder().setEnd(end).build().writeDelimitedTo(out);
+      BackupRecord.newBuilder().setHeader(backup.header()).build().writeDelimitedTo(out);
+      backup.read(batch -> {
+        for (BackupRecord record : out.checkError() ? List.<BackupRecord>of() : batch) {
+          record.writeDelimitedTo(out);
+        }
+      });
+    } finally {
+      var _ = process.onExit().join();
+    }
+    return process.exitValue() == 0;
   }
 }

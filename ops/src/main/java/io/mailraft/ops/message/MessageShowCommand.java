@@ -1,5 +1,6 @@
 package io.mailraft.ops.message;
 
+import com.google.common.base.Splitter;
 import io.mailraft.api.admin.Event;
 import io.mailraft.api.admin.ListDeliveriesRequest;
 import io.mailraft.api.admin.ListDeliveriesResponse;
@@ -36,7 +37,10 @@ final class MessageShowCommand extends AdminCommand implements Callable<Integer>
   /** Maximum number of deliveries. */
   private static final int SHOWN_MAX = 1_000;
 
-  @Parameters(paramLabel = "ID", description = "The message's id, 18 hex digits.")
+  @Parameters(
+      paramLabel = "ID",
+      description =
+          "The message's id, 18 hex digits. The number of a recipient after it, as in ID.002, is ignored.")
   private String id = "";
 
   @Option(
@@ -47,6 +51,7 @@ final class MessageShowCommand extends AdminCommand implements Callable<Integer>
 
   @Override
   public Integer call() throws AdminException, IOException {
+    id = Splitter.on('.').limit(2).splitToList(id).getFirst();
     if (content) {
       printContent();
       return 0;

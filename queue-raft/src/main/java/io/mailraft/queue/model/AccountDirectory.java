@@ -43,7 +43,8 @@ public record AccountDirectory(
     return !id.isEmpty() && (isUnknown(id) || ownZone.apply(id).filter(zone::equals).isPresent());
   }
 
-  private boolean isUnknown(String id) {
+  /** Returns whether the account with an id was removed, or the accounts are not read yet. */
+  public boolean isUnknown(String id) {
     // An id without a colon can belong to the users file or a hook, which have no own zones.
     return !isRead.getAsBoolean() || isMissing(id);
   }

@@ -20,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -51,17 +52,31 @@ public final class KeyValueStore {
 
   private static final TextForm NAMESPACE = TextForm.of("a-z0-9-", 1, 64);
 
-  private final LeaderClient client;
+  /** Empty in a store without a cluster. */
+  private final Optional<LeaderClient> client;
+
+  private final Supplier<ReadView> view;
   private final ControlStateMachine stateMachine;
 
   public KeyValueStore(LeaderClient client, ControlStateMachine stateMachine) {
+    this(Optional.of(client), () -> client.group().view(), stateMachine);
+  }
+
+  private KeyValueStore(
+      Optional<LeaderClient> client, Supplier<ReadView> view, ControlStateMachine stateMachine) {
     this.client = client;
+    this.view = view;
     this.stateMachine = stateMachine;
+  }
+
+  /** Returns the entries of a database without a cluster. Each write fails. */
+  public static KeyValueStore readOnly(ReadView view, ControlStateMachine stateMachine) {
+    return new KeyValueStore(Optional.empty(), () -> view, stateMachine);
   }
 
   /** Returns the entry with a key. */
   public <T> Optional<Row<T>> get(Namespace<T> namespace, String key) {
-    return namespace.get(client.group().view(), key);
+    return namespace.get(view.get(), key);
   }
 
   /**
@@ -80,12 +95,12 @@ public final class KeyValueStore {
 
   /** Returns a page of entries, as {@link Namespace#list} describes. */
   public <T> List<Row<T>> list(Namespace<T> namespace, String prefix, String after, int limit) {
-    return namespace.list(client.group().view(), prefix, after, limit);
+    return namespace.list(view.get(), prefix, after, limit);
   }
 
   /** Returns all entries after a key, as {@link Namespace#all} describes. */
   public <T> Stream<Row<T>> all(Namespace<T> namespace, String after) {
-    return namespace.all(client.group().view(), after);
+    return namespace.all(view.get(), after);
   }
 
   /**
@@ -127,6 +142,10 @@ public final class KeyValueStore {
     }
   }
 
+  private LeaderClient leader() throws QueueException {
+    return client.orElseThrow(() -> new QueueException(Reason.INVALID, "there is no cluster"));
+  }
+
   private boolean propose(List<EntryChange> changes) throws QueueException {
     if (!RestoreState.allows(changes)) {
       checkNotRestoring();
@@ -139,8 +158,8 @@ public final class KeyValueStore {
     check(write);
     Optional<CommittedChanges> recorded = CommittedChanges.current();
     List<CommittedChanges.Entry> entries =
-        recorded.isPresent() ? CommittedChanges.of(changes, client.group().view()) : List.of();
-    if (client.decide(Record.newBuilder().setWriteEntries(write).build(), TIMEOUT)
+        recorded.isPresent() ? CommittedChanges.of(changes, view.get()) : List.of();
+    if (leader().decide(Record.newBuilder().setWriteEntries(write).build(), TIMEOUT)
         instanceof ApplyResult.Accepted) {
       recorded.ifPresent(call -> entries.forEach(call::add));
       return true;
@@ -267,8 +286,8 @@ public final class KeyValueStore {
    * @throws QueueException as for {@link #commit}
    */
   public void overwrite(List<EntryChange> changes) throws QueueException {
-    ReadView view = client.group().view();
-    commit(() -> changes.stream().map(change -> KeyValueTable.overwriting(view, change)).toList());
+    ReadView rows = view.get();
+    commit(() -> changes.stream().map(change -> KeyValueTable.overwriting(rows, change)).toList());
   }
 
   /** Deletes an entry. Has no effect if there is none. */
@@ -303,6 +322,6 @@ public final class KeyValueStore {
    * so the writes of such tasks need conditions.
    */
   public boolean leading() {
-    return client.group().leading() && !isRestoring();
+    return client.filter(own -> own.group().leading()).isPresent() && !isRestoring();
   }
 }

@@ -31,6 +31,9 @@ public final class IncidentTable {
   /** Number of incidents from which deliveries are held. */
   public static final int HELD_FROM = 4;
 
+  /** Start of the reason of these deliveries. */
+  public static final String HELD_PREFIX = "poison message: ";
+
   /** Tokens that a message keeps, to recognize repeated reports. */
   private static final int TOKENS_MAX = 16;
 
@@ -72,7 +75,7 @@ public final class IncidentTable {
       boolean onlyOne = blamed != 0 && blamed == before.getBlamedSeq();
       int last = onlyOne ? blamed : message.get().getRecipients();
       for (int seq = onlyOne ? blamed : 1; seq <= last; seq++) {
-        hold(new DeliveryId(delivery.message(), seq), "poison message: " + text, at, batch);
+        hold(new DeliveryId(delivery.message(), seq), HELD_PREFIX + text, at, batch);
       }
     }
     return true;

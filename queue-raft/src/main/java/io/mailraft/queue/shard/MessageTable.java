@@ -207,7 +207,7 @@ final class MessageTable {
   }
 
   /** Creates the row of a new delivery. */
-  private static StoredDelivery row(Recipient recipient, Envelope envelope, AppliedPosition at) {
+  static StoredDelivery row(Recipient recipient, Envelope envelope, AppliedPosition at) {
     long stampMillis = at.stampMillis();
     long messageMillis = envelope.getSendAtMillis();
     boolean leavesAtOnce = recipient.getCopy() && at.level() < ScheduledCopies.LEVEL;

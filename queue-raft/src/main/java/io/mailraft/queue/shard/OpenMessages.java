@@ -2,6 +2,7 @@ package io.mailraft.queue.shard;
 
 import io.mailraft.api.log.DeliveryOperation;
 import io.mailraft.api.log.Envelope;
+import io.mailraft.api.log.Others;
 import io.mailraft.api.log.QueuePriority;
 import io.mailraft.api.log.Recipient;
 import io.mailraft.api.log.Record;
@@ -11,12 +12,14 @@ import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.Chunk;
+import io.mailraft.queue.model.ClaimedDelivery;
 import io.mailraft.queue.model.Flows;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.DeliveryAge;
 import io.mailraft.queue.shard.row.ContentRow;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
+import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.store.ReadView;
 import io.mailraft.queue.store.StoreException;
 import java.util.ArrayList;
@@ -81,6 +84,32 @@ public record OpenMessages(Function<String, StoreException> damaged, ReadView vi
       record.setChunks(message.getChunks());
     }
     return Optional.of(Record.newBuilder().setStoreMessage(record).build());
+  }
+
+  /** Returns the open deliveries of a result of {@link #message}, as if they were claimed now. */
+  public static List<ClaimedDelivery> deliveries(StoreMessage record, long nowMillis) {
+    Envelope envelope = record.getEnvelope();
+    AppliedPosition accepted = new AppliedPosition(0, 0, envelope.getAcceptedMillis());
+    StoredMessage message =
+        StoredMessage.newBuilder()
+            .setEnvelope(envelope)
+            .setBodyBytes(record.getBodyBytes())
+            .setRecipients(record.getRecipientsCount())
+            .setStampMillis(accepted.stampMillis())
+            .build();
+    return record.getRecipientsList().stream()
+        .filter(recipient -> recipient.getEnded() == 0)
+        .map(recipient ->
+            new ClaimedDelivery(
+                MessageId.of(record.getId()),
+                recipient.getSeq(),
+                0,
+                message,
+                MessageTable.row(recipient, envelope, accepted),
+                nowMillis - DeliveryAge.startMillis(message),
+                0,
+                Others.NO_OTHERS))
+        .toList();
   }
 
   /** Returns a record with a chunk of a large message. */

@@ -119,8 +119,12 @@ public final class DkimKeySelector implements SigningKeySelector {
     return !permission.right().namesDomain() && (permission.forwarded() || isForwarded.test(claim));
   }
 
-  @Override
-  public Selection select(Claim claim) throws IOException {
+  /**
+   * Refuses mail whose From domain has another owner now. Needs no private key.
+   *
+   * @throws UnsendableContentException if the message must not be sent
+   */
+  public void checkOwner(Claim claim) throws UnsendableContentException {
     SigningPermission permission = claim.message().signing();
     // Without a signature, such mail could still pass SPF for the new owner.
     if (!permission.domainId().isEmpty()
@@ -129,6 +133,12 @@ public final class DkimKeySelector implements SigningKeySelector {
       throw new UnsendableContentException(
           SmtpReply.of(550, "5.7.1", "The From domain has another owner now"));
     }
+  }
+
+  @Override
+  public Selection select(Claim claim) throws IOException {
+    checkOwner(claim);
+    SigningPermission permission = claim.message().signing();
     ClusterDocumentSettings settings = document.get().orElse(ClusterDocumentSettings.NONE);
     if (!settings.identity(claim.zone()).signs()) {
       return new Selection(List.of(), "the zone has dkim: false");

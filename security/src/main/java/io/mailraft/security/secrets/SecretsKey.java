@@ -108,6 +108,11 @@ public final class SecretsKey {
             new SecretsKey(origin, keys.stream().map(key -> Key.of(key.toByteArray())).toList()));
   }
 
+  /** Returns a key that has encrypted nothing, in place of a lost one. */
+  public static SecretsKey lost(Path file) {
+    return new SecretsKey(file, List.of(Key.random()));
+  }
+
   /** Returns those keys of the file that have one of these fingerprints, in clear. */
   public List<ByteString> export(Set<String> fingerprints) {
     return keys.stream()

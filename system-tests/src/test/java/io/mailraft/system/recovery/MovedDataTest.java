@@ -148,8 +148,10 @@ class MovedDataTest {
       assertThat(onStopped(0, node, backup)).contains("2 messages");
       expectLocal(0, node, "extract", file, exported.toString());
 
-      List<Path> files = DurableFiles.list(exported);
-      assertThat(files).hasSize(3).endsWith(exported.resolve("held"));
+      assertThat(DurableFiles.list(exported))
+          .containsExactly(exported.resolve("held"), exported.resolve("suspended"));
+      List<Path> files = DurableFiles.list(exported.resolve("suspended"));
+      assertThat(files).hasSize(2);
       assertThat(TestMessage.seen(Files.readAllBytes(files.get(0))))
           .hasValue(new TestMessage.Seen("large", large.bodySha256()));
       assertThat(Files.readString(files.get(1)))
@@ -158,6 +160,9 @@ class MovedDataTest {
       DurableFiles.remove(node.dataDirectory().resolve("raft"));
       run.cluster.startAll(TIMEOUT);
       expect(0, node, "restore", file);
+      // The guide asks for the names of files, which can have the number of a recipient.
+      String name = files.get(1).getFileName().toString().replace(".json", ".002");
+      assertThat(expect(0, node, "message", "show", name)).contains("b@example.net");
       expect(0, node, "resume", "--zone", "default", "--reason", "test");
       expect(0, node, "message", "release", "--zone", "default", "--reason", "test", "--yes");
       assertThat(run.settle().acceptedMessages()).isEqualTo(2);

@@ -125,9 +125,10 @@ final class ModuleRules {
               queue.raft.member queue.recovery queue.replica queue.shard queue.shard.claim
               queue.shard.row queue.statistics queue.store queue.submit delivery delivery.content
               delivery.dns delivery.engine delivery.outcome delivery.reach delivery.reply
+              delivery.dkim delivery.smtp
               delivery.route delivery.tls security security.account security.acme security.auth security.domain security.join
               security.secrets policy policy.hook policy.hook.plugin policy.http policy.poison
-              policy.srs ingress ingress.submission feedback feedback.log feedback.report
+              policy.srs policy.suppression ingress ingress.submission feedback feedback.log feedback.report
               feedback.unsubscribe admin admin.audit admin.check admin.diagnose admin.document
               admin.log admin.metrics admin.server admin.watchdog
               """),
