@@ -444,7 +444,7 @@ class Year:
             yield f'"message list" lacks {len(set(recent) - known)} of {len(recent)} recent messages'
         if kept := known.intersection(old):
             yield f'"message list" still has {len(kept)} messages that ended more than 12 days ago, like {min(kept)}'
-        times = [datetime.datetime.fromisoformat(each).timestamp() for each in re.findall(r'\d{4}-\d\d-\d\dT[\d:.]+Z', first.run('mailraft audit --limit 1000'))]
+        times = [datetime.datetime.fromisoformat(each).timestamp() for each in re.findall(r'(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z', first.run('mailraft audit --limit 1000'))]
         if not times or min(times) < now - 368 * DAY:
             yield 'the audit log is empty, or has entries that are older than a year'
         for machine in self.machines:

@@ -2,8 +2,8 @@ package io.mailraft.node.adapter;
 
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.queue.control.KeyValueTable;
+import io.mailraft.queue.operation.RetryRequests;
 import io.mailraft.queue.replica.KeyValueStore;
-import io.mailraft.queue.replica.RetryRequests;
 import io.mailraft.security.secrets.SealedEntries;
 import java.util.List;
 

@@ -20,7 +20,6 @@ import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.NodeReplicas;
-import io.mailraft.queue.replica.RetryRequests;
 import io.mailraft.queue.shard.PageBuilder;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.ShardReader;

@@ -1,8 +1,9 @@
-package io.mailraft.queue.replica;
+package io.mailraft.queue.operation;
 
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.replica.KeyValueStore;
 import java.util.List;
 
 /** Signal to all nodes that an operator retries mail, so that they forget the failures of hosts. */
