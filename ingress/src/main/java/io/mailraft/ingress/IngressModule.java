@@ -16,6 +16,7 @@ import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.policy.hook.HookChain;
+import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
@@ -106,11 +107,12 @@ public final class IngressModule {
   public void addReportListener(
       SmtpConfig listener, MessageSubmission reports, RecipientDomains recipients)
       throws IOException {
+    ClusterControl control = context.queue();
     SubmissionRules rules =
         new SubmissionRules() {
           @Override
           public boolean isRestoring() {
-            return context.queue().cluster().isRestoring();
+            return control.cluster().isRestoring();
           }
         };
     add(
