@@ -20,6 +20,7 @@ import io.mailraft.node.extract.Obstacle.Kind;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.control.Suspension;
 import io.mailraft.queue.control.SuspensionTarget;
+import io.mailraft.router.Router;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -130,7 +131,7 @@ final class RouteCheck {
                     + " needs TLS"
                     + (tls == TlsLevel.VERIFY ? " with a verified certificate" : "")));
       }
-    } else {
+    } else if (!isWayOfDefaultZone(zone)) {
       found.add(
           new Obstacle(
               Kind.NEXT_HOP,
@@ -139,6 +140,12 @@ final class RouteCheck {
                   .formatted(name, String.join(", ", hosts), zone.port())));
     }
     return found;
+  }
+
+  /** The other relay takes the place of the default zone, also if that has a smarthost. */
+  private boolean isWayOfDefaultZone(ZoneConfig zone) {
+    ZoneConfig usual = document.zones().get(Router.DEFAULT_ZONE);
+    return usual != null && usual.hosts().equals(zone.hosts()) && usual.port() == zone.port();
   }
 
   /** Returns the MX hosts if they matter, and adds an obstacle if they cannot be looked up. */

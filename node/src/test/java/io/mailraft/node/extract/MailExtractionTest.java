@@ -18,6 +18,7 @@ import io.mailraft.api.admin.SuspendRequest;
 import io.mailraft.api.admin.Target;
 import io.mailraft.api.backup.BackupEnd;
 import io.mailraft.api.backup.BackupRecord;
+import io.mailraft.api.log.SetDocument;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.DkimSignatures;
@@ -333,6 +334,29 @@ class MailExtractionTest {
       assertThat(in(named, "")).isEqualTo(in(signed, ""));
     } finally {
       backup.set(0, header);
+    }
+  }
+
+  @Test
+  void the_mail_for_the_smarthost_of_the_default_zone_is_not_set_aside() throws Exception {
+    List<BackupRecord> original = List.copyOf(backup);
+    backup.replaceAll(record -> {
+      BackupRecord.Builder changed = record.toBuilder();
+      if (record.getChange().hasSetDocument()) {
+        SetDocument.Builder document = changed.getChangeBuilder().getSetDocumentBuilder();
+        document.setYaml(
+            document
+                .getYaml()
+                .replaceFirst("(?s)default: \\{}(.*capture: )(\\{.*?})", "default: $2$1$2"));
+      }
+      return changed.build();
+    });
+    try {
+      assertThat(in(extract("smarthost", original.getLast().getEnd(), Optional.empty()), ""))
+          .contains("ada", "staging");
+    } finally {
+      backup.clear();
+      backup.addAll(original);
     }
   }
 
