@@ -26,6 +26,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,10 +45,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine.Help.Ansi;
 
 /**
- * Starts a node of this version on the data directory of each release, and delivers its mail.
+ * Starts a node of this version on the data directory of each release, and delivers its mail. Does
+ * the same with a new node that restores a backup of the release.
  *
- * <p>The archives {@code data-VERSION.zip} contain the data directory of a killed node and the list
- * of its open deliveries. {@code packaging/test-data} writes them.
+ * <p>The archives {@code data-VERSION.zip} contain the data directory of a killed node, its backup,
+ * and the list of its open deliveries. {@code packaging/test-data} writes them.
  */
 @InTier(Tier.CLUSTER)
 class ReleasedDataTest {
@@ -66,6 +68,9 @@ class ReleasedDataTest {
   private static final String OMITTED = "LOG.*|OPTIONS.*|in_use\\.lock";
 
   private static final String DATA = "data/";
+
+  private static final String BACKUP = "cluster.backup";
+  private static final String PASSPHRASE = "correct horse battery";
 
   /** One line for each open delivery: id of the message, recipient, SHA-256 of the body. */
   private static final String OPEN = "open.txt";
@@ -99,6 +104,32 @@ class ReleasedDataTest {
         .doesNotThrowAnyException();
   }
 
+  @ParameterizedTest
+  @MethodSource("releases")
+  void i2_this_version_restores_the_backup_of_a_release(Path archive) throws Exception {
+    Path unpacked = directory.resolve("unpacked");
+    unpack(archive, unpacked);
+    Path data = Files.createDirectories(directory.resolve("new"));
+    // The backups of the first releases lack the key.
+    Files.copy(
+        unpacked.resolve(DATA + "secrets.key"),
+        data.resolve("secrets.key"),
+        StandardCopyOption.COPY_ATTRIBUTES);
+    try (SmtpSink sink = sink(SinkScript.OBEDIENT);
+        LocalCluster cluster = cluster(sink, data)) {
+      NodeProcess node = start(cluster, sink);
+      run(node, "restore", unpacked.resolve(BACKUP).toString(), "--passphrase-file", passphrase());
+      assertThat(run(node, "message", "list", "--tag", "restored-held"))
+          .contains(HELD)
+          .doesNotContain(LATER);
+      checkAndDeliver(cluster, sink, unpacked);
+    }
+  }
+
+  private String passphrase() throws IOException {
+    return Files.writeString(directory.resolve("passphrase"), PASSPHRASE).toString();
+  }
+
   /** Writes the archive that {@code packaging/test-data} stores. */
   @Test
   void i2_the_data_of_this_version_can_be_kept_for_later_ones() throws Exception {
@@ -111,28 +142,39 @@ class ReleasedDataTest {
   private void replay(Path archive) throws Exception {
     Path unpacked = directory.resolve("unpacked");
     unpack(archive, unpacked);
-    List<String> open = Files.readAllLines(unpacked.resolve(OPEN));
-    assertThat(open).hasSizeGreaterThan(MESSAGES);
     try (SmtpSink sink = sink(SinkScript.OBEDIENT);
         LocalCluster cluster = cluster(sink, unpacked.resolve(DATA))) {
-      NodeProcess node = cluster.node("n1");
-      // The stored document has the port of the former sink. Old mail expires if an attempt fails.
-      node.start("--sink", "127.0.0.1:" + sink.port());
-      cluster.awaitReady(node, ClusterRun.TIMEOUT);
-      assertThat(run(node, "config", "get")).contains("blocklistPause: 5h");
-      assertThat(run(node, "suppression", "list")).contains("ada@example.net", "asked");
-      assertThat(run(node, "domain", "list")).contains("example.com", "s1");
-      assertThat(run(node, "account", "list")).contains("shop");
-      assertThat(run(node, "secret", "list")).contains("relay");
-      assertThat(run(node, "verify-state")).contains("shard-0");
-      assertThat(run(node, "message", "list", "--state", "held")).contains(HELD);
-
-      apply(node, "port: \\d+", "port: " + sink.port());
-      run(node, "message", "release", "--reason", "test", "--yes");
-      Await.until(ClusterRun.TIMEOUT, "open mail arrives", () -> arrived.size() >= open.size());
-      cluster.awaitDrained(ClusterRun.TIMEOUT);
-      assertThat(arrived).containsExactlyInAnyOrderElementsOf(open);
+      start(cluster, sink);
+      checkAndDeliver(cluster, sink, unpacked);
     }
+  }
+
+  private static NodeProcess start(LocalCluster cluster, SmtpSink sink) throws Exception {
+    NodeProcess node = cluster.node("n1");
+    // The stored document has the port of the former sink. Old mail expires if an attempt fails.
+    node.start("--sink", "127.0.0.1:" + sink.port());
+    cluster.awaitReady(node, ClusterRun.TIMEOUT);
+    return node;
+  }
+
+  private void checkAndDeliver(LocalCluster cluster, SmtpSink sink, Path unpacked)
+      throws Exception {
+    List<String> open = Files.readAllLines(unpacked.resolve(OPEN));
+    assertThat(open).hasSizeGreaterThan(MESSAGES);
+    NodeProcess node = cluster.node("n1");
+    assertThat(run(node, "config", "get")).contains("blocklistPause: 5h");
+    assertThat(run(node, "suppression", "list")).contains("ada@example.net", "asked");
+    assertThat(run(node, "domain", "list")).contains("example.com", "s1");
+    assertThat(run(node, "account", "list")).contains("shop");
+    assertThat(run(node, "secret", "list")).contains("relay");
+    assertThat(run(node, "verify-state")).contains("shard-0");
+    assertThat(run(node, "message", "list", "--state", "held")).contains(HELD);
+
+    apply(node, "port: \\d+", "port: " + sink.port());
+    run(node, "message", "release", "--reason", "test", "--yes");
+    Await.until(ClusterRun.TIMEOUT, "open mail arrives", () -> arrived.size() >= open.size());
+    cluster.awaitDrained(ClusterRun.TIMEOUT);
+    assertThat(arrived).containsExactlyInAnyOrderElementsOf(open);
   }
 
   /** Creates a data directory with settings and with mail in each state, and writes the archive. */
@@ -168,6 +210,13 @@ class ReleasedDataTest {
       cluster.startAll(ClusterRun.TIMEOUT);
       submit(node, "second", open);
       awaitOpen(cluster, node, open.size());
+      run(
+          node,
+          "backup",
+          "--queue",
+          directory.resolve(BACKUP).toString(),
+          "--passphrase-file",
+          passphrase());
       node.kill();
     }
     pack(archive, data, open);
@@ -268,7 +317,7 @@ class ReleasedDataTest {
         });
   }
 
-  private static void pack(Path archive, Path data, List<String> open) throws IOException {
+  private void pack(Path archive, Path data, List<String> open) throws IOException {
     List<Path> files;
     try (Stream<Path> tree = Files.walk(data)) {
       files =
@@ -282,6 +331,8 @@ class ReleasedDataTest {
       zip.setLevel(Deflater.BEST_COMPRESSION);
       zip.putNextEntry(new ZipEntry(OPEN));
       zip.write(String.join("\n", open).getBytes(StandardCharsets.US_ASCII));
+      zip.putNextEntry(new ZipEntry(BACKUP));
+      Files.copy(directory.resolve(BACKUP), zip);
       for (Path file : files) {
         zip.putNextEntry(new ZipEntry(DATA + data.relativize(file)));
         Files.copy(file, zip);
