@@ -260,7 +260,7 @@ public final class Node implements AutoCloseable {
             admin::onSenderDomain,
             clusterLog.acceptance()::onRefused);
     this.ingress =
-        new IngressModule(context, policy, uploads, nodeMetrics::smtp, admin.audit()::add, rules);
+        new IngressModule(context, policy, uploads, nodeMetrics::smtp, admin.audit(), rules);
     feedback.addReportListener(ingress, uploads);
 
     this.sourceAddresses =

@@ -44,19 +44,19 @@ public final class EnvelopeSenders implements ReturnPaths {
           .get()
           .flatMap(settings -> settings.identity(claim.zone()).notificationSender());
     }
-    return sender(claim) instanceof SrsSenders.Sender.Rewritten rewritten
+    return srsSender(claim) instanceof SrsSenders.Sender.Rewritten rewritten
         ? Optional.of(rewritten.address())
         : Optional.empty();
   }
 
   @Override
   public Optional<SmtpReply> problem(Claim claim) {
-    return sender(claim) instanceof SrsSenders.Sender.Unavailable && signed.of(claim).isEmpty()
+    return srsSender(claim) instanceof SrsSenders.Sender.Unavailable && signed.of(claim).isEmpty()
         ? Optional.of(NO_KEY)
         : Optional.empty();
   }
 
-  private SrsSenders.Sender sender(Claim claim) {
+  private SrsSenders.Sender srsSender(Claim claim) {
     return forwarded.forward(claim.message().sender(), claim.zone());
   }
 }
