@@ -188,7 +188,7 @@ public final class AccountRemovals {
     }
     accounts.awaitCurrent();
     access.sessions().removeAccount(name);
-    var _ = domains.removeAccount(id);
+    domains.removeAccount(id);
     if (!awaitHold(name, removal.get(), deadlineNanos)) {
       return false;
     }
@@ -197,7 +197,7 @@ public final class AccountRemovals {
         return false;
       }
     }
-    releaseName(name, id);
+    releaseName(name, id, continuesInFile);
     LOG.info("account removed account=\"{}\"", name);
     return true;
   }
@@ -257,7 +257,7 @@ public final class AccountRemovals {
     return operation;
   }
 
-  private void releaseName(String name, String id) throws QueueException {
+  private void releaseName(String name, String id, boolean continuesInFile) throws QueueException {
     entries.commit(() -> {
       // Read first: if the removal exists afterwards, this is no suspension of a later account.
       Optional<Row<Suspension>> suspension =
@@ -268,6 +268,9 @@ public final class AccountRemovals {
           .filter(removal -> removal.value().getAccountId().equals(id))
           .ifPresent(removal -> {
             changes.add(removal.deletion());
+            if (!continuesInFile) {
+              changes.addAll(domains.store().deletionsOf(id));
+            }
             // The account in the users file stays suspended.
             suspension
                 .filter(row -> row.value().reason().equals(REASON) || !isInUsersFile(name))

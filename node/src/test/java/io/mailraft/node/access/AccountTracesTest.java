@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mailraft.api.admin.AccountsGrpc;
 import io.mailraft.api.admin.ClusterGrpc;
+import io.mailraft.api.admin.GetAccountRequest;
+import io.mailraft.api.admin.ImportAccountsRequest;
 import io.mailraft.api.admin.QuotaUse;
 import io.mailraft.api.admin.Role;
 import io.mailraft.api.admin.SuspendRequest;
@@ -316,6 +319,31 @@ quotas: { accounts: { outlet: { messages: 1/day } } }
             "/v1/refused-submissions")) {
       assertThat(customers.get("shop", path).toString()).as(path).doesNotContain("earlier");
     }
+  }
+
+  @Test
+  void a_later_imported_account_is_not_limited_by_the_domains_of_an_earlier_one() throws Exception {
+    ImportAccountsRequest file =
+        ImportAccountsRequest.newBuilder()
+            .setUsersFile("legacy:$2y$05$0ulfXbYkXRXKmUlmEc0Ma.OXZTXwRPrHGgjCTu6N7Sl/GZ3S7mnf2\n")
+            .build();
+    GetAccountRequest legacy = GetAccountRequest.newBuilder().setName("legacy").build();
+    var _ = node.admin().call(AccountsGrpc.getImportAccountsMethod(), file, TIMEOUT);
+    node.addDomain("legacy.example", "legacy");
+    assertThat(
+            node.admin()
+                .call(AccountsGrpc.getGetAccountMethod(), legacy, TIMEOUT)
+                .getOwnDomainsOnly())
+        .isTrue();
+    node.removeAccount("legacy");
+
+    var _ = node.admin().call(AccountsGrpc.getImportAccountsMethod(), file, TIMEOUT);
+
+    assertThat(
+            node.admin()
+                .call(AccountsGrpc.getGetAccountMethod(), legacy, TIMEOUT)
+                .getOwnDomainsOnly())
+        .isFalse();
   }
 
   private int statusOfMessage(String account) {

@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -120,7 +121,15 @@ public final class AccountStore {
    * @throws AccountException if there is none with this name
    */
   public AccountInfo get(String name) throws AccountException {
-    AccountInfo.Builder account = info(row(name).orElseThrow(() -> unknown(name))).toBuilder();
+    return get(name, this::unknown);
+  }
+
+  /**
+   * @param missing returns the refusal for a name that no account has
+   */
+  AccountInfo get(String name, Function<String, AccountException> missing) throws AccountException {
+    AccountInfo.Builder account =
+        info(row(name).orElseThrow(() -> missing.apply(name))).toBuilder();
     Map<String, List<String>> creators = creators(account.build());
     account
         .getKeysBuilderList()
@@ -531,7 +540,7 @@ public final class AccountStore {
    */
   public AddKeyResponse addKey(AddKeyRequest request)
       throws AccountException, QueueException, SecretsUnavailableException {
-    return addKey(request, List.of(), this::checkDomains);
+    return addKey(request, List.of(), this::checkDomains, this::unknown);
   }
 
   /**
@@ -541,7 +550,11 @@ public final class AccountStore {
   public AddKeyResponse addKey(AddKeyRequest request, Account caller)
       throws AccountException, QueueException, SecretsUnavailableException {
     boolean own = caller.keyId().isPresent() && caller.name().equals(request.getAccount());
-    return addKey(request, own ? new OwnKeys(this).lineage(caller) : List.of(), this::checkDomains);
+    return addKey(
+        request,
+        own ? new OwnKeys(this).lineage(caller) : List.of(),
+        this::checkDomains,
+        this::unknown);
   }
 
   /** Condition for a new key, which is checked again if the account changes at the same time. */
@@ -561,7 +574,11 @@ public final class AccountStore {
     }
   }
 
-  AddKeyResponse addKey(AddKeyRequest request, List<String> createdBy, KeyCheck condition)
+  AddKeyResponse addKey(
+      AddKeyRequest request,
+      List<String> createdBy,
+      KeyCheck condition,
+      Function<String, AccountException> missing)
       throws AccountException, QueueException, SecretsUnavailableException {
     ApiKey key = ApiKey.create(random);
     KeyInfo info =
@@ -577,7 +594,7 @@ public final class AccountStore {
         info.getSes() ? List.of(sesKeys.creation(key)) : List.of(),
         current -> {
           StoredAccount.Builder next =
-              current.orElseThrow(() -> unknown(request.getAccount())).toBuilder();
+              current.orElseThrow(() -> missing.apply(request.getAccount())).toBuilder();
           checkId(request.getAccount(), next.getInfo().getId(), request.getAccountId());
           condition.check(next.getInfo(), info);
           if (next.getInfo().getKeysCount() >= KEYS_MAX) {
@@ -604,15 +621,20 @@ public final class AccountStore {
    */
   public KeyRemoval.Result removeKey(String account, String id, KeyRemoval removal)
       throws AccountException, QueueException {
-    return removeKey(account, id, removal, (_, _) -> {});
+    return removeKey(account, id, removal, (_, _) -> {}, this::unknown);
   }
 
   /**
    * @param condition is checked for each key that would be removed
    */
-  KeyRemoval.Result removeKey(String account, String id, KeyRemoval removal, KeyCheck condition)
+  KeyRemoval.Result removeKey(
+      String account,
+      String id,
+      KeyRemoval removal,
+      KeyCheck condition,
+      Function<String, AccountException> missing)
       throws AccountException, QueueException {
-    AccountInfo before = get(account);
+    AccountInfo before = get(account, missing);
     List<String> created = createdBy(creators(before), id);
     List<String> removed =
         switch (removal) {
@@ -630,7 +652,8 @@ public final class AccountStore {
     edit(
         account,
         current -> {
-          StoredAccount.Builder next = current.orElseThrow(() -> unknown(account)).toBuilder();
+          StoredAccount.Builder next =
+              current.orElseThrow(() -> missing.apply(account)).toBuilder();
           AccountInfo present = next.getInfo();
           next.getInfoBuilder().clearKeys();
           for (KeyInfo key : present.getKeysList()) {

@@ -47,9 +47,14 @@ public final class OwnKeys {
       Optional<List<String>> domains,
       Optional<List<String>> networks) {}
 
+  /** The store's own refusal of a removed account would name another account as a hint. */
+  private Login login(Account caller) throws AccountException {
+    return new Login(caller, store.get(caller.name(), _ -> ended()));
+  }
+
   /** Returns the keys of the caller's account. */
   public List<KeyInfo> list(Account caller) throws AccountException {
-    return new Login(caller, store.get(caller.name())).account.getKeysList();
+    return login(caller).account.getKeysList();
   }
 
   /**
@@ -61,7 +66,7 @@ public final class OwnKeys {
    */
   public AddKeyResponse add(Account caller, Values values, boolean ses, int keysMax)
       throws AccountException, QueueException {
-    KeyInfo own = new Login(caller, store.get(caller.name())).key;
+    KeyInfo own = login(caller).key;
     AddKeyRequest request =
         AddKeyRequest.newBuilder()
             .setAccount(caller.name())
@@ -105,7 +110,8 @@ public final class OwnKeys {
                 Reason.LIMIT,
                 "the operator allows an account " + keysMax + " keys; remove an unused one");
           }
-        });
+        },
+        _ -> ended());
   }
 
   /** Changes a key, and returns it. Its secret stays. */
@@ -153,7 +159,7 @@ public final class OwnKeys {
   /** Removes a key, which can be that of the caller, as {@link AccountStore#removeKey} does. */
   public KeyRemoval.Result remove(Account caller, String id, KeyRemoval removal)
       throws AccountException, QueueException {
-    KeyInfo own = new Login(caller, store.get(caller.name())).key;
+    KeyInfo own = login(caller).key;
     if (removal != KeyRemoval.KEY_ONLY && own.getCreatedByList().contains(id)) {
       throw new AccountException(
           Reason.FORBIDDEN,
@@ -169,7 +175,8 @@ public final class OwnKeys {
         caller.name(),
         id,
         removal,
-        (current, key) -> new Login(caller, current).changeable(key.getId()));
+        (current, key) -> new Login(caller, current).changeable(key.getId()),
+        _ -> ended());
   }
 
   /**
@@ -177,7 +184,7 @@ public final class OwnKeys {
    * Objects store this list, so that a leaked key cannot hide them behind other keys.
    */
   public List<String> lineage(Account caller) throws AccountException {
-    Login login = new Login(caller, store.get(caller.name()));
+    Login login = login(caller);
     List<String> lineage = new ArrayList<>(login.key.getCreatedByList());
     caller.keyId().ifPresent(lineage::add);
     return lineage;

@@ -102,6 +102,21 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
     return HexFormat.of().formatHex(ApiKey.sha256(accountId).toByteArray()) + "/" + name;
   }
 
+  private static String claimsKey(String accountId) {
+    return "claims/" + ownerKey(accountId, "");
+  }
+
+  /**
+   * Returns the changes that delete what is stored about a removed account without domains, so that
+   * a later login with its id is not limited to own domains.
+   */
+  public List<EntryChange> deletionsOf(String accountId) {
+    return Stream.of(ownerKey(accountId, ""), claimsKey(accountId))
+        .flatMap(key -> entries.get(OWNERS, key).stream())
+        .map(Row::deletion)
+        .toList();
+  }
+
   /** Returns the name of the entry of a key. */
   static String keyName(Domain domain, String selector) {
     return domain.id() + "/" + selector;
@@ -359,7 +374,7 @@ public final class DomainStore implements DomainOwners, KeyValueTable.Listener {
      * its limit.
      */
     void serializeClaimsOf(String accountId) {
-      set(OWNERS, "claims/" + ownerKey(accountId, ""), "");
+      set(OWNERS, claimsKey(accountId), "");
     }
 
     private void dropParts(Domain old, Domain next) {

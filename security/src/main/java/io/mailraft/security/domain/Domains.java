@@ -436,15 +436,11 @@ public final class Domains {
                 Reason.CHANGED, of.name() + " was removed meanwhile, or has other owners now"));
   }
 
-  /**
-   * Calls {@link #removeOwner} for all domains of a removed account, and returns them as they were.
-   */
-  public List<Domain> removeAccount(String accountId) throws QueueException {
-    List<Domain> owned = store.ofAccount(accountId).toList();
-    for (Domain domain : owned) {
+  /** Calls {@link #removeOwner} for all domains of a removed account. */
+  public void removeAccount(String accountId) throws QueueException {
+    for (Domain domain : store.ofAccount(accountId).toList()) {
       removeOwner(domain.name(), accountId);
     }
-    return owned;
   }
 
   /**

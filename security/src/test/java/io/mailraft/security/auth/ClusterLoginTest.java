@@ -1,6 +1,7 @@
 package io.mailraft.security.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.AddKeyRequest;
@@ -21,6 +22,7 @@ import io.mailraft.security.account.Credentials;
 import io.mailraft.security.account.Credentials.Password;
 import io.mailraft.security.account.Credentials.Token;
 import io.mailraft.security.account.KeyRemoval;
+import io.mailraft.security.account.OwnKeys;
 import io.mailraft.security.account.SesKeys;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
@@ -35,6 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -165,6 +168,24 @@ class ClusterLoginTest extends AuthenticatorCase {
       assertThat(ask(authenticator, way, HERE)).isEqualTo(EXPIRED);
     }
     assertThat(sessions).noneMatch(authenticator::isCurrent);
+  }
+
+  @Test
+  void i12_a_call_that_outlives_its_account_gets_no_hint_with_another_account() throws Exception {
+    set(account().setName(name + "x"), "");
+    set(account(), PASSWORD);
+    Account caller = logIn(new Password(name, PASSWORD));
+    var _ = store.remove(name, "", "test", List::of);
+    OwnKeys keys = new OwnKeys(store);
+
+    assertThatThrownBy(() -> store.get(name)).hasMessageContaining("did you mean");
+    for (ThrowingCallable call :
+        List.<ThrowingCallable>of(
+            () -> keys.list(caller),
+            () -> keys.lineage(caller),
+            () -> keys.remove(caller, "mr_unknown", KeyRemoval.KEY_ONLY))) {
+      assertThatThrownBy(call).hasMessage("the account or key of this request was removed");
+    }
   }
 
   @Test
