@@ -31,6 +31,10 @@ final class AcmeNames {
 
   private static final Namespace<StoredAcmeNode> NODES =
       Namespace.of("acme-nodes", StoredAcmeNode.parser(), EntryBackup.BACKUP_OMITTED);
+
+  /** Key of an empty entry, which exists since all members had their own. It is no id of a node. */
+  private static final String ALL_STORED = "*";
+
   private static final ListenerCertificate ACME = new ListenerCertificate.Acme();
 
   private final MailraftConfig config;
@@ -97,8 +101,10 @@ final class AcmeNames {
         .filter(_ -> isUsed)
         .ifPresent(
             own -> next.setDirectory(own.directory().toString()).setEmail(own.email().orElse("")));
+    // Such a node has joined after the upgrade, so nobody has left its names out.
+    boolean isNew = before.isEmpty() && cluster.entries().get(NODES, ALL_STORED).isPresent();
     for (String name : own()) {
-      boolean isChosen = config.acme().isPresent() || listed().contains(name);
+      boolean isChosen = isNew || config.acme().isPresent() || listed().contains(name);
       if (isChosen || !isWithheld(name, before, issued)) {
         next.addNames(name);
       } else {
@@ -125,8 +131,14 @@ final class AcmeNames {
             .orElseGet(() -> issued.filter(it -> !it.getHasNodeNames()).isPresent());
   }
 
-  /** Deletes the entries of removed nodes, whose ids can be used again. */
-  void deleteRemoved() throws QueueException {
+  /**
+   * Records that all members have stored their names, and deletes the entries of removed nodes,
+   * whose ids can be used again.
+   */
+  void reviewMembers() throws QueueException {
+    if (!isUpgrading() && members().stream().allMatch(Optional::isPresent)) {
+      cluster.entries().put(NODES, ALL_STORED, StoredAcmeNode.getDefaultInstance());
+    }
     cluster
         .entries()
         .deleteUnchanged(

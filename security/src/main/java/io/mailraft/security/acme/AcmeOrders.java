@@ -85,7 +85,7 @@ public final class AcmeOrders {
     if (known.isEmpty()) {
       return;
     }
-    names.deleteRemoved();
+    names.reviewMembers();
     View view = known.get();
     CertificateNeeds needs = view.needs();
     if (needs.isOrdering()) {
