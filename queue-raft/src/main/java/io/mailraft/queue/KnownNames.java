@@ -112,13 +112,25 @@ public final class KnownNames {
 
   /** Checks the name of an account, or of a user whom a trusted client has named. */
   public void checkAccount(String name) {
-    if (!name.isEmpty()
-        && !isAccountInUse(name)
-        && queue.cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, name).isEmpty()
-        && !hasMail(OwnerFilter.ALL, Optional.of(name), Optional.empty(), Optional.empty())
-        && !hasCounts(GetStatisticsRequest.newBuilder().setAccount(name))) {
+    if (!name.isEmpty() && !isAccount(name)) {
       throw new NoSuchElementException(UnknownName.ACCOUNT.text(name, registry.accounts()));
     }
+  }
+
+  /** Checks the name or id of an account, or a sender domain, which has a dot. */
+  public void checkAccountOrSenderDomain(String name) {
+    if (DomainName.of(name).filter(domain -> domain.contains(".")).isEmpty()) {
+      checkAccountOrId(name);
+    } else if (!isAccount(name)) {
+      checkSenderDomain(name);
+    }
+  }
+
+  private boolean isAccount(String name) {
+    return isAccountInUse(name)
+        || queue.cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, name).isPresent()
+        || hasMail(OwnerFilter.ALL, Optional.of(name), Optional.empty(), Optional.empty())
+        || hasCounts(GetStatisticsRequest.newBuilder().setAccount(name));
   }
 
   /** Returns whether an account exists, or has mail in the queue. */

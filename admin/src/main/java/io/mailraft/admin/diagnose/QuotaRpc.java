@@ -3,7 +3,7 @@ package io.mailraft.admin.diagnose;
 import io.mailraft.api.admin.QuotaRequest;
 import io.mailraft.api.admin.QuotaResponse;
 import io.mailraft.config.quota.Quotas;
-import io.mailraft.queue.ClusterControl;
+import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.grants.QuotaCounter;
 import io.mailraft.queue.grants.QuotaTable;
 import io.mailraft.queue.grants.QuotaUsage;
@@ -12,6 +12,7 @@ import io.mailraft.security.account.Account;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,11 +22,12 @@ public final class QuotaRpc {
   private static final int USAGES_MAX = 1000;
   private static final int NAME_CHARS_MAX = 256;
 
-  private final ClusterControl queue;
+  private final QueueAdministration queue;
   private final InstantSource clock;
   private final Supplier<Stream<Account>> accounts;
 
-  public QuotaRpc(ClusterControl queue, Supplier<Stream<Account>> accounts, InstantSource clock) {
+  public QuotaRpc(
+      QueueAdministration queue, Supplier<Stream<Account>> accounts, InstantSource clock) {
     this.accounts = accounts;
     this.queue = queue;
     this.clock = clock;
@@ -35,6 +37,7 @@ public final class QuotaRpc {
    * Returns the use of quotas.
    *
    * @throws IllegalArgumentException if the name is neither an account nor a domain
+   * @throws NoSuchElementException if the cluster does not know the name
    */
   public QuotaResponse handle(QuotaRequest request) {
     String name = request.getName();
@@ -57,6 +60,13 @@ public final class QuotaRpc {
                 .toList()
             : QuotaUsage.of(
                 table, quotas, name, ids.getOrDefault(name, AccountIds.unverified(name)), now);
+    // The document can give a quota to a name that has not sent mail yet, or to all subdomains.
+    if (usages.stream().allMatch(usage -> usage.used() == 0)
+        && !quotas.accountNames().contains(name)
+        && !name.startsWith("*.")
+        && !quotas.senderDomains().containsKey(name)) {
+      queue.names().checkAccountOrSenderDomain(name);
+    }
     QuotaResponse.Builder response =
         QuotaResponse.newBuilder().setNowMillis(now).setMore(usages.size() > USAGES_MAX);
     usages.stream()

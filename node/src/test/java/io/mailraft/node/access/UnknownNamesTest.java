@@ -79,6 +79,11 @@ class UnknownNamesTest {
     }
     assertRefused(admin.get(ADMIN + "/queue?selection.accounts=PhoneCo"), ACCOUNT);
     assertRefused(admin.get(ADMIN + "/audit?account=PhoneCo"), ACCOUNT);
+    assertRefused(admin.get(ADMIN + "/quotas?name=PhoneCo"), ACCOUNT);
+    assertRefused(admin.get(ADMIN + "/quotas?name=phone.exmaple"), DOMAIN);
+    for (String name : List.of("", "phoneco", "news.phone.example", "*.phone.example")) {
+      json(admin.get(ADMIN + "/quotas?name=" + name));
+    }
     assertRefused(deliveries("'accounts': ['phoneco', 'PhoneCo']"), ACCOUNT);
     assertRefused(deliveries("'zones': ['defualt']"), ZONE);
     assertRefused(deliveries("'senderDomains': ['phone.exmaple']"), DOMAIN);

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Shows the use of quotas in their current minute, hour or day, for the whole cluster. Units"
           + " that nodes have reserved for the next second count as used.",
-      "Exit status: 0, 2 if the name is neither an account nor a domain, 3 if the node cannot be"
+      "Exit status: 0, 1 if the account or domain is unknown, 2 if the name is invalid, 3 if the node cannot be"
           + " reached."
     })
 public final class QuotaCommand extends AdminCommand implements Callable<Integer> {

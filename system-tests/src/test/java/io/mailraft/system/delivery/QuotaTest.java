@@ -212,7 +212,7 @@ public class QuotaTest {
       assertThat(command(nodes.getLast(), "quota", "shop"))
           .containsPattern("account +shop +recipients/day +20 +20 +20");
       assertThat(command(nodes.getLast(), "quota")).contains("q.example", "messages/hour");
-      assertThat(command(nodes.getLast(), "quota", "nobody")).contains("nobody has no quota");
+      var _ = CommandResult.expect(1, nodes.getLast(), "quota", "nobody");
       assertThat(command(nodes.getLast(), "quota", "--output", "json"))
           .contains("\"period\": \"day\"");
     }
