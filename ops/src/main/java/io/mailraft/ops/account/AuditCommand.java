@@ -9,6 +9,7 @@ import io.mailraft.ops.command.ConsoleText;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -23,6 +24,8 @@ import picocli.CommandLine.Parameters;
       "Exit status: 0, also if there are none; 2 if the input is invalid; 3 if the node cannot be reached."
     })
 public final class AuditCommand extends AdminCommand implements Callable<Integer> {
+  /** Lines of one entry, so that an import does not hide the other entries. */
+  private static final int LINES_MAX = 10;
 
   @Parameters(
       arity = "0..1",
@@ -80,7 +83,9 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
           entry.getAccount(),
           entry.getAddress(),
           entry.getAction(),
-          entry.getSettings().isEmpty() || !entry.getSummary().isEmpty()
+          entry.getSettings().isEmpty()
+                  || !entry.getSummary().isEmpty()
+                  || !entry.getError().isEmpty()
               ? entry.getTarget()
               : entry.getTarget() + ": " + entry.getSettings(),
           entry.getReason(),
@@ -92,7 +97,13 @@ public final class AuditCommand extends AdminCommand implements Callable<Integer
     out.println(rows.next());
     for (AuditEntry entry : response.getEntriesList()) {
       out.println(rows.next());
-      entry.getSummary().lines().forEach(line -> out.println("    " + ConsoleText.printable(line)));
+      List<String> lines = entry.getSummary().lines().toList();
+      lines.stream()
+          .limit(LINES_MAX)
+          .forEach(line -> out.println("    " + ConsoleText.printable(line)));
+      if (lines.size() > LINES_MAX) {
+        out.println("    and further changes, which --output json shows");
+      }
     }
     if (!response.getNext().isEmpty()) {
       out.println();
