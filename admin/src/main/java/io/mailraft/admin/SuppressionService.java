@@ -160,7 +160,8 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
     ListSuppressionsResponse.Builder response = ListSuppressionsResponse.newBuilder();
     if (request.getAddress().isEmpty()) {
       // Only the first page, because a removal can follow each page of an export.
-      if (request.getOfAccount() && request.getCursor().isEmpty()) {
+      boolean isOfAccount = request.getOfAccount() || !request.getAccount().isEmpty();
+      if (isOfAccount && request.getCursor().isEmpty()) {
         accounts
             .unknown(list, false)
             .refusal(request.getAccount())
@@ -171,9 +172,7 @@ public final class SuppressionService extends SuppressionsGrpc.SuppressionsImplB
       int limit = request.getLimit() == 0 ? PAGE_DEFAULT : request.getLimit();
       SuppressionList.Page page =
           list.list(
-              request.getOfAccount()
-                  ? Optional.of(accounts.id(request.getAccount()))
-                  : Optional.empty(),
+              isOfAccount ? Optional.of(accounts.id(request.getAccount())) : Optional.empty(),
               request.getCursor(),
               Math.clamp(limit, 1, SuppressionList.PAGE_MAX));
       page.entries().forEach(entry -> response.addEntries(accounts.shown(entry)));
