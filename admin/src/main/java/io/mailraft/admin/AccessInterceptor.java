@@ -122,7 +122,7 @@ final class AccessInterceptor implements ServerInterceptor {
       call.close(e.getStatus(), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    if (!needed.getAudited()) {
+    if (!needed.getAudited() && !needed.getDuringRestore()) {
       // Not gRPC metadata, which the JSON calls and errors would lose.
       ServiceRequestContext context = ServiceRequestContext.current();
       data.outdatedReason()

@@ -141,7 +141,7 @@ public final class QueueAdminService extends QueueAdminGrpc.QueueAdminImplBase {
         .setSource(delivery.getSource())
         .setState(status.stateName())
         .setAttempts(delivery.getAttempts())
-        .setAcceptedMillis(row.message().getStampMillis())
+        .setAcceptedMillis(RestoreHold.acceptedMillis(row.message()))
         .setNextMillis(
             delivery.getState() == DeliveryState.DELIVERY_DEFERRED ? delivery.getNextMillis() : 0)
         .setLastMillis(delivery.getLastMillis())

@@ -23,7 +23,6 @@ import io.mailraft.ingress.http.HttpAuthenticator;
 import io.mailraft.ingress.http.JsonErrorHandler;
 import io.mailraft.ingress.http.LocalHostGuard;
 import io.mailraft.ingress.http.OriginCheck;
-import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.ingress.http.connection.ConnectionAdmission;
 import io.mailraft.ingress.http.connection.GuardedServers;
 import io.mailraft.ingress.http.connection.OpenResponseLimit;
@@ -230,16 +229,9 @@ final class HttpListener {
   }
 
   private static boolean isServedDuringRestore(ServiceRequestContext context) {
-    return isForOperators(context) || Set.of(ALIVE, READY, SCRAPE).contains(context.path());
-  }
-
-  /**
-   * Returns whether a request is for the web console, the admin API or the login of an operator.
-   */
-  static boolean isForOperators(ServiceRequestContext context) {
     return ConsoleFiles.contains(context)
-        || context.path().startsWith("/v1/admin/")
-        || context.path().startsWith(SessionCalls.PATH);
+        || context.path().startsWith("/v1/admin/restore/")
+        || Set.of(ALIVE, READY, SCRAPE).contains(context.path());
   }
 
   private static HttpResponse checkSendersOnly(

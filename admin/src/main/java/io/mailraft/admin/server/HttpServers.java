@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.ServerServiceDefinition;
+import io.mailraft.admin.console.ConsoleFiles;
 import io.mailraft.config.node.AdminConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MetricsConfig;
@@ -15,6 +16,7 @@ import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.ingress.http.JsonErrorHandler;
+import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.security.auth.ClientConnection;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.TlsIdentity;
@@ -122,7 +124,9 @@ public final class HttpServers implements AutoCloseable {
   public static void excludeOperators(ServerBuilder server) {
     server.decorator((delegate, context, request) -> {
       String path = context.path();
-      if (HttpListener.isForOperators(context)) {
+      if (ConsoleFiles.contains(context)
+          || path.startsWith("/v1/admin/")
+          || path.startsWith(SessionCalls.PATH)) {
         return JsonErrorHandler.respond(
             path, HttpStatus.NOT_FOUND, "this port serves only the APIs for senders");
       }

@@ -93,6 +93,11 @@ final class ApiViews {
         }
       }
     }
+    HttpResponse<String> listed =
+        node.http().as("ann").post("/v1/admin/deliveries", "{'selection': {'olderThan': '2d'}}");
+    views.put(
+        "times of acceptance",
+        toHours(UsedCluster.ok(listed).findValuesAsText("acceptedMillis").toString()));
     return views;
   }
 

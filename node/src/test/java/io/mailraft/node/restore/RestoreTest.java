@@ -285,6 +285,7 @@ class RestoreTest {
                 node.http().post("/v1/messages", "{}"),
                 node.http().as("shop").post("/send", "{}"),
                 node.http().as("shop").get("/v1/suppressions"),
+                node.http().as("ann").get("/v1/admin/accounts"),
                 node.http().as("shop").delete("/v1/domains/shop.example"),
                 node.http().onPort(unsubscribePort(node)).get("/token")))
         .allSatisfy(answer -> assertThat(answer.statusCode()).as("%s", answer).isEqualTo(503));

@@ -3,6 +3,7 @@ package io.mailraft.queue.model;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.config.value.AsciiCase;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -36,6 +37,13 @@ public final class RestoreHold {
     return REASON
         + backup.truncatedTo(ChronoUnit.SECONDS)
         + (before.isEmpty() ? "" : BEFORE + before);
+  }
+
+  /** Returns the time at which a message was accepted, also if that was before a restore. */
+  public static long acceptedMillis(StoredMessage message) {
+    return message.getEnvelope().getCounted()
+        ? message.getEnvelope().getAcceptedMillis()
+        : message.getStampMillis();
   }
 
   /** Returns whether a tag can come from the hold, so that the search index lacks it. */

@@ -30,6 +30,7 @@ import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.store.ReadView;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -124,7 +125,10 @@ public final class BackupRestorer {
     }
     String id = earlier.get().getBackup().getId();
     if (earlier.get().getComplete()) {
-      throw refused("this cluster was already restored from backup " + id);
+      throw refused(
+          "this cluster was already restored from the backup of "
+              + Instant.ofEpochMilli(earlier.get().getBackup().getCreatedMillis())
+                  .truncatedTo(ChronoUnit.SECONDS));
     }
     if (!id.equals(backup.getId())) {
       throw refused(

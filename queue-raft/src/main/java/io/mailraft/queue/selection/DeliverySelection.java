@@ -305,7 +305,7 @@ public final class DeliverySelection {
   }
 
   private boolean matches(MessageId id, StoredMessage message) {
-    long accepted = message.getStampMillis();
+    long accepted = RestoreHold.acceptedMillis(message);
     return includes(messages, id)
         && accepted >= fromMillis
         && accepted <= toMillis

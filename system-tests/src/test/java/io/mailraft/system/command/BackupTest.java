@@ -345,7 +345,8 @@ class BackupTest {
           .contains("not authentic");
       assertThat(run(node, 0, "suppression", "list")).doesNotContain("example.net");
       assertThat(run(node, 0, "restore", backup.toString()))
-          .contains(MESSAGES + " messages", "message release --tag restored");
+          .contains(MESSAGES + " messages", "message release --tag restored")
+          .doesNotContain("incomplete");
       assertThat(run(node, 0, "config", "history")).contains("version 2 of a backup", "pause");
       assertThat(run(node, 0, "config", "get")).contains("blocklistPause: 5h");
       assertThat(run(node, 0, "suppression", "list")).contains("ada@example.net", "asked");
