@@ -169,7 +169,7 @@ class SuppressionTest {
     assertThat(run(1, "add", "not an address")).contains("is neither an address nor a domain");
     assertThat(run(2, "add", "a@b.example", "--expire", "soon")).contains("--expire");
     assertThat(run(1, "remove", "none@command.example", "--output", "json"))
-        .isEqualTo("{\"removed\": 0, \"invalid\": 0}\n");
+        .isEqualTo("{\"removed\": 0, \"kept\": 0, \"invalid\": 0}\n");
     assertThat(run(2, "remove")).contains("give either addresses or --file");
     assertThat(run(2, "import", directory.resolve("missing").toString()))
         .contains("cannot read", "no such file or directory");
