@@ -33,7 +33,7 @@ final class ConfigRefusalTest {
             "f:3: node.datadir: unknown key; did you mean dataDir?"),
         refusal(
             "node:\n  colour: x",
-            "f:2: node.colour: unknown key; known here: id, rack, dataDir, addresses, user,"
+            "f:2: node.colour: unknown key; known here: acme, id, rack, dataDir, addresses, user,"
                 + " secretsKeyFile, authorities"),
         refusal(
             "smtp:\n- {name: a}\n- {name: b, listen: \"127.0.0.1:26\",\n   maxRecipient: 1}",
