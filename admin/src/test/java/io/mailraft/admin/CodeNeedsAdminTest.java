@@ -43,6 +43,8 @@ final class CodeNeedsAdminTest {
           List.of("EffectiveSettings"),
           "Hooks",
           List.of("ApplyDocument"),
+          "MailExtraction",
+          List.of(), // A local command, which reads the document of a backup.
           "ReplyRpc",
           List.of("TestReply"),
           "RewritingRpc",
