@@ -23,6 +23,8 @@ import io.mailraft.queue.FakeGroup;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.model.AccountDirectory;
+import io.mailraft.queue.model.NameRegistry;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
 import io.mailraft.queue.raft.ApplyResult;
@@ -40,6 +42,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -379,10 +382,19 @@ class StatisticsTest {
 
   @Test
   void a_sudden_volume_alerts_but_not_the_first_mail_or_a_usual_day() throws Exception {
+    queue.useAccounts(
+        new AccountDirectory(
+            name -> Optional.of(name + ":1").filter(_ -> !name.equals("removed")),
+            _ -> Optional.empty(),
+            _ -> Optional.empty(),
+            () -> true,
+            NameRegistry.OPEN));
     queue.addSampleStatistics(
         List.of(
             sample(DAY.multipliedBy(10), "stolen:1", "", 200),
             sample(DAY.multipliedBy(10), "usual:1", "", 5_000),
+            sample(DAY.multipliedBy(10), "removed:1", "", 200),
+            sample(Duration.ZERO, "removed:1", "", 6_000),
             sample(Duration.ZERO, "stolen:1", "", 6_000),
             sample(Duration.ZERO, "usual:1", "", 6_000),
             sample(Duration.ZERO, "new:1", "", 6_000)));
