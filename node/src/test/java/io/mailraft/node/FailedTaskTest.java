@@ -19,7 +19,7 @@ class FailedTaskTest {
     Error error = new NoClassDefFoundError("sample");
     InstantSource clock =
         () -> {
-          if (Thread.currentThread().getName().equals("automatic-suppression")) {
+          if (Thread.currentThread().getName().equals("statistics")) {
             throw error;
           }
           return Instant.now();

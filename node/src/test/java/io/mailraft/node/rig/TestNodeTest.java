@@ -37,7 +37,7 @@ class TestNodeTest {
     CountDownLatch thrown = new CountDownLatch(1);
     InstantSource clock =
         () -> {
-          if (Thread.currentThread().getName().equals("automatic-suppression")) {
+          if (Thread.currentThread().getName().equals("statistics")) {
             thrown.countDown();
             throw error;
           }
