@@ -45,10 +45,11 @@
  *
  * <h2>Threads</h2>
  *
- * A connection belongs to one Netty event loop. The state of a zone is guarded by one lock, which
- * is taken once or twice per transaction; nothing blocks under it. Message content is read on
- * virtual threads. Outcomes are reported on event loops, or by the caller of {@code offer} or
- * {@code zones}, never under a lock.
+ * A connection belongs to one Netty event loop, and so does the check of a proxy. Event loops must
+ * never block. The state of a zone is guarded by one lock, which is taken once or twice per
+ * transaction; nothing blocks under it. Virtual threads read message content, query name servers
+ * over TCP, and fetch MTA-STS policies. Outcomes are reported on event loops, or by the caller of
+ * {@code offer} or {@code zones}, never under a lock.
  *
  * <h2>Failure</h2>
  *

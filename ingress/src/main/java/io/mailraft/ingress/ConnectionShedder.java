@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
  * <p>Notifications of the collector would come too late: if clients keep most of what they
  * allocate, the live data grows from two thirds of the heap to all of it between two collections.
  * The thread therefore polls the used memory, and collects garbage itself before the heap is full.
+ *
+ * <p>The shedder has a platform thread, which may block only for a garbage collection.
  */
 public final class ConnectionShedder implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionShedder.class);

@@ -53,8 +53,8 @@
  * <h2>Threads</h2>
  *
  * Uploads block their callers, which are virtual threads. One virtual thread per shard reads
- * claims, and another one reports outcomes. One virtual thread renews the node's lease. One
- * platform thread is the timer for retries.
+ * claims, and another one reports outcomes. One platform thread renews the node's lease, and
+ * another one is the timer for retries.
  *
  * <h2>Failure</h2>
  *

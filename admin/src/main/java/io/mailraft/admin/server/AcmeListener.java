@@ -26,6 +26,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Listener for the challenges of ACME (RFC 8555 8.3). It is bound only while the cluster orders its
  * certificate. A failure to bind is a problem, and does not stop the node. Thread-safe.
+ *
+ * <p>The lock is held while the port is bound. Requests do not take it.
  */
 public final class AcmeListener {
   private static final Logger LOG = LoggerFactory.getLogger(AcmeListener.class);

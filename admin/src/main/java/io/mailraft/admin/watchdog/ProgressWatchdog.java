@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The watchdog asks no other node. It counts its own checks instead of reading a clock, so the
  * time of a freeze does not count.
+ *
+ * <p>The checks run on a platform thread, which must never block.
  */
 public final class ProgressWatchdog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressWatchdog.class);

@@ -22,6 +22,8 @@ import java.util.stream.Stream;
  *
  * <p>All nodes keep one {@link RefusedMail} for each host of a zone. Each node applies its results
  * to its copy at once, and to the stored balance about once a second.
+ *
+ * <p>Each copy has a lock, under which no other lock is taken.
  */
 public final class NextHopRefusals {
   private static final int MESSAGES_MAX = 10_000;

@@ -6,7 +6,11 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.stream.Stream;
 
-/** Last results of this node with the receivers that it has used most recently. Thread-safe. */
+/**
+ * Last results of this node with the receivers that it has used most recently. Thread-safe.
+ *
+ * <p>The lock of this class is taken under the lock of a zone, so no other code is called under it.
+ */
 final class ContactTable {
   /** Limit for each kind of result. The table is sent to all nodes once a second. */
   static final int CONTACTS_MAX = 32;

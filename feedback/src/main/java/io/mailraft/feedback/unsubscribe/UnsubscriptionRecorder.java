@@ -47,7 +47,7 @@ public final class UnsubscriptionRecorder {
       new ConcurrentHashMap<>();
   private final LogThrottle warnings = new LogThrottle(Duration.ofSeconds(10));
 
-  /** Guards {@link #caughtUpNanos}. */
+  /** Guards {@link #caughtUpNanos}. Held until the empty record is committed. */
   private final Lock catchUpLock = new ReentrantLock(true);
 
   /** Start of the last successful check of the replica. */

@@ -19,6 +19,8 @@ import java.util.function.LongSupplier;
  * <p>Only a window of messages is then committed at a time. The window shrinks while the shortage
  * lasts, and grows afterwards. Senders take turns (I15). No message is refused, and mail with the
  * priority high does not wait.
+ *
+ * <p>The lock is held while the load of the processors is read, but never during a commit.
  */
 final class AcceptanceLimiter {
   private static final long REVIEW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

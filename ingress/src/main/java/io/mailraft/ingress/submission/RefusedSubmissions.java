@@ -32,6 +32,9 @@ import java.util.function.Predicate;
  * the largest branch of each level loses its oldest entry. So a client displaces only its own
  * entries, or those of a client that has more, and any number of strangers leave the accounts their
  * part.
+ *
+ * <p>A search copies the references to the entries under the lock, and compares addresses without
+ * it.
  */
 public final class RefusedSubmissions {
   /** Maximum number of submissions in an answer. */

@@ -35,6 +35,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Runner of the work for deliveries. Records what is in progress, keeps suspects apart, and reports
  * incidents. Thread-safe.
+ *
+ * <p>Work takes its {@link Gate} first, and then its slots. Both can be held during a computation
+ * or a call of hooks, but never while content is read or sent.
  */
 public final class DeliveryWork implements ContentWork, HookWork, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeliveryWork.class);

@@ -21,6 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Envelope senders of forwarded mail, with the keys of the cluster. Thread-safe; lookups never
  * block.
+ *
+ * <p>The lock is held while the keys are refreshed. Lookups do not take it.
  */
 public final class SrsSenders {
   private static final Logger LOG = LoggerFactory.getLogger(SrsSenders.class);

@@ -100,7 +100,10 @@ public final class SuppressionList implements KeyValueTable.Listener {
   /** Longest wait for other writes of this node. */
   private static final Duration WRITER_WAIT = Duration.ofSeconds(8);
 
-  /** Lets this node write one batch at a time, because batches of an account share its count. */
+  /**
+   * Lets this node write one batch at a time, because batches of an account share its count. Held
+   * until the commit.
+   */
   private final Lock writer = new ReentrantLock(true);
 
   private final KeyValueStore entries;

@@ -106,7 +106,8 @@ public final class NodeLease implements AutoCloseable {
    * @param listener called with every new lease, on the thread of this object
    */
   public void start(Consumer<Lease> listener) {
-    // A platform thread, because virtual threads wait while others occupy all processors.
+    // A platform thread, because virtual threads wait while others occupy all processors. It may
+    // block only for the network.
     Thread.ofPlatform().name("node-lease").daemon().start(() -> run(listener));
   }
 

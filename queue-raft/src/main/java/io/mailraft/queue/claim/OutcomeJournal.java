@@ -40,6 +40,9 @@ import org.slf4j.LoggerFactory;
  * deliveries can then be repeated, which I6 allows after a node failure. A confirmed outcome that
  * is still in the file is reported again, and the shard ignores it. The new file is renamed over
  * the old one, and both contain all written outcomes that are open.
+ *
+ * <p>The lock guards the outcomes that wait to be written. The writer does not hold it during a
+ * write.
  */
 public final class OutcomeJournal implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OutcomeJournal.class);

@@ -33,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * It gives each lease its full duration from the start of its leadership. All clocks are monotonic
  * and only durations are compared. The safety margin of the node covers the difference in clock
  * speed.
+ *
+ * <p>The task has a platform thread, so that it also runs while virtual threads are stalled. It
+ * must not block.
  */
 public final class LeaseExpirer implements RaftGroupHandle.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseExpirer.class);

@@ -19,6 +19,8 @@ import java.util.function.LongSupplier;
 /**
  * A node's shares of quotas, the messages that wait for more units, and the requests to the control
  * leader. {@link QuotaRequestThread} runs it. Thread-safe.
+ *
+ * <p>Listeners are notified after the lock is released.
  */
 final class NodeQuotas {
   private static final long SWEEP_NANOS = Duration.ofSeconds(30).toNanos();

@@ -24,6 +24,8 @@ import java.util.function.LongSupplier;
  * <p>The node requests slots for waiting sends and, ahead of time, for its recent send rate. It
  * sends at most one request per counter every half second. {@link SlotRequestThread} runs it.
  * Thread-safe. All times are readings of the node's monotonic clock.
+ *
+ * <p>Listeners are notified after the lock is released.
  */
 public final class NodeSlots {
   static final long REQUEST_INTERVAL_NANOS = Duration.ofMillis(500).toNanos();

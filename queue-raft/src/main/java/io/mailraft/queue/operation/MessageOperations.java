@@ -55,7 +55,7 @@ public final class MessageOperations {
   /** Number of deliveries up to which a message needs no turn. */
   private static final int SMALL = 4;
 
-  /** Turns for the pages of larger messages. */
+  /** Turns for the pages of larger messages. A turn is held until its page is applied. */
   private static final HeapPermits TURNS = new HeapPermits(HeapShare.LARGE_OPERATIONS, 8 << 20);
 
   private final NodeReplicas replicas;

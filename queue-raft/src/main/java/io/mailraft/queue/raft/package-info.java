@@ -28,13 +28,13 @@
  * <h2>Threads</h2>
  *
  * Ratis has one updater thread for each group. It applies entries, completes proposals and futures
- * that wait for an index, and takes snapshots. Futures of this package complete on this thread, so
- * their direct callbacks must be short. A gRPC thread that delivers entries blocks while there is
- * no heap for them ({@code UnappliedBacklog}). One thread for each group combines waiting records
- * into entries ({@code Proposer}). Another, started each minute, flushes the database and rewrites
- * its files ({@code DiskReclaimer}). A virtual thread notifies the listeners of leadership, in
- * order. Any thread can read the view of a group. Reads block while an installed snapshot replaces
- * the database.
+ * that wait for an index, and completes snapshots, whose copy of the database another thread has
+ * made. Futures of this package complete on this thread, so their direct callbacks must be short. A
+ * gRPC thread that delivers entries blocks while there is no heap for them ({@code
+ * UnappliedBacklog}). One thread for each group combines waiting records into entries ({@code
+ * Proposer}). Another, started each minute, flushes the database and rewrites its files ({@code
+ * DiskReclaimer}). A virtual thread notifies the listeners of leadership, in order. Any thread can
+ * read the view of a group. Reads block while an installed snapshot replaces the database.
  *
  * <h2>Failure</h2>
  *

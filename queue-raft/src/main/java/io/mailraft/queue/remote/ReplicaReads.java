@@ -31,7 +31,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Reads of this node's replicas for nodes that have none. Thread-safe. */
+/**
+ * Reads of this node's replicas for nodes that have none. Thread-safe.
+ *
+ * <p>Each read has a virtual thread, which may block only for RocksDB.
+ */
 public final class ReplicaReads implements ReplicaService {
   /** Maximum number of rows in one answer. */
   static final int ROWS_MAX = 2_000;

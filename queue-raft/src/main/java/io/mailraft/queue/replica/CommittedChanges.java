@@ -19,6 +19,8 @@ import java.util.Optional;
  *
  * <p>Each write has the revision of the old value as its condition, so the old value is exact, also
  * while other calls change the same entry.
+ *
+ * <p>No other code is called under the lock of this class.
  */
 public final class CommittedChanges {
   /** Entries of a namespace whose values are kept. Further ones are only counted. */

@@ -35,7 +35,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Peer service of this node: serves calls of this node and of other nodes for the local groups. */
+/**
+ * Peer service of this node: serves calls of this node and of other nodes for the local groups.
+ *
+ * <p>The lock of a {@link SubscriptionOrder} is taken before the locks of the shard.
+ */
 public final class LocalPeer implements PeerService {
   private final List<RaftGroupHandle> groups;
   private final List<Shard> shards;

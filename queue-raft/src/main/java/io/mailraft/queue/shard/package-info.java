@@ -32,9 +32,10 @@
  * <h2>Threads</h2>
  *
  * Records are applied, and events are dispatched, on the apply thread of the group. {@code
- * ClaimScheduler} plans claims on a thread of its own. Claims for new messages are planned on the
- * thread that builds the log entry. The periodic tasks of the leader run on virtual threads. Nodes
- * attach one after the other on the thread of the shard.
+ * ClaimScheduler} plans claims on a platform thread of its own, which may block only for RocksDB.
+ * Claims for new messages are planned on the thread that builds the log entry. The periodic tasks
+ * of the leader run on virtual threads. Nodes attach one after the other on the thread of the
+ * shard.
  *
  * <p>Lock order: the lock of the state machine, then the lock of the scheduler. A stalled disk can
  * block a thread that waits for the lock of the state machine, and that thread holds the monitor of

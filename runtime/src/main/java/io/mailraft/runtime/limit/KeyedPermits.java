@@ -8,7 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
 
-/** Limit of concurrent use, in total and for each key. A key is usually a client. Thread-safe. */
+/**
+ * Limit of concurrent use, in total and for each key. A key is usually a client. Thread-safe.
+ *
+ * <p>Callers can hold their own locks. Under the lock of this class, only a displacement calls
+ * other code, which must not block.
+ */
 public final class KeyedPermits {
   /** A key with this number of permits displaces no others. */
   private static final int FEW = 8;

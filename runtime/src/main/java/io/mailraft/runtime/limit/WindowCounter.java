@@ -9,6 +9,8 @@ import java.util.function.LongSupplier;
  * Counter of events in a fixed window, in total and for each key. The first call after the end of a
  * window begins the next one. Thread-safe.
  *
+ * <p>Callers can hold their own locks, because this class takes no other lock.
+ *
  * @param <K> key, usually a client
  */
 public final class WindowCounter<K> {

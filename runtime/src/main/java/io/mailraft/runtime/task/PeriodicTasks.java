@@ -25,6 +25,9 @@ import org.slf4j.event.Level;
  *
  * <p>{@link #stop} interrupts running tasks. An interrupt closes the file channel that the thread
  * uses, so a task must not use a channel that is still needed afterwards.
+ *
+ * <p>The lock of a runner is taken before the locks of its groups and of the metrics registry. It
+ * is not held while a task runs.
  */
 public final class PeriodicTasks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeriodicTasks.class);

@@ -29,6 +29,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Copy in memory of the ACME certificate and of the open challenges, for the listeners of this
  * node. It needs only the replica of this node, and no majority. Thread-safe.
+ *
+ * <p>The lock is held while the replica is read. TLS handshakes and requests do not take it.
  */
 public final class AcmeFollower {
   private static final Logger LOG = LoggerFactory.getLogger(AcmeFollower.class);

@@ -10,6 +10,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Random key that all nodes share. It is a secret of the cluster, which the first node that needs
  * it creates.
+ *
+ * <p>The lock is held while the key is read, and until a new key is committed. Users of the key do
+ * not take it.
  */
 public final class GeneratedKey {
   /** Interval for {@link #refresh}. */

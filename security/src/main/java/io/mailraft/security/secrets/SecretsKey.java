@@ -35,6 +35,8 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * <p>Its file has one key in each line. The first one encrypts. The others only decrypt: earlier
  * keys, for older backups, and the next key during a rotation.
+ *
+ * <p>The lock is held while the file is read or written. Encryption and decryption do not take it.
  */
 public final class SecretsKey {
   /** Maximum number of keys in the file. */

@@ -10,6 +10,9 @@ import java.util.concurrent.Semaphore;
 /**
  * Limit of the requests that read many rows at the same time (I13). Such a request can compute for
  * seconds, and has megabytes in the heap before it can reserve them. Thread-safe.
+ *
+ * <p>A request first waits for the other long reads of its client, and then for a permit of the
+ * node. It holds both while it reads a page, but never while it waits for the client.
  */
 public final class LongReads {
   /** Size from which a read is long. */

@@ -36,6 +36,7 @@ public final class EntryApplier {
 
   static final int LARGE_ENTRY_BYTES = 32 << 20;
 
+  /** Shared by all shards. A permit is held while a large entry is written to the database. */
   private static final HeapPermits LARGE_ENTRIES =
       new HeapPermits(HeapShare.LARGE_ENTRIES, LARGE_ENTRY_BYTES);
 

@@ -55,6 +55,9 @@ import org.slf4j.LoggerFactory;
  * <p>An entry that cannot be applied stops the replica. The exception ends the updater thread of
  * Ratis. This object records the failure and takes no more snapshots, so the log from that entry on
  * is kept.
+ *
+ * <p>The updater thread may wait for RocksDB. Otherwise it waits for the disk only to store a
+ * change of the members, or to complete or install a snapshot.
  */
 public final class GroupStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(GroupStateMachine.class);

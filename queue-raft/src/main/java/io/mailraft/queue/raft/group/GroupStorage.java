@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
  * the next start.
  *
  * <p>Only the newest snapshot is kept, and older ones that a lagging node has read recently.
+ *
+ * <p>The lock of this object is held while the copy for the next snapshot is made, renamed or
+ * deleted. It is taken after the lock of {@link ReplicaDatabase}.
  */
 public final class GroupStorage implements StateMachineStorage {
   private static final Logger LOG = LoggerFactory.getLogger(GroupStorage.class);

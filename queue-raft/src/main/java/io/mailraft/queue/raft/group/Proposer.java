@@ -36,6 +36,8 @@ import org.slf4j.LoggerFactory;
  * calls. So records of one caller keep their order. If a message arrives while nothing is in
  * progress, the caller's thread creates the entry, which saves the time to wake another thread.
  * Otherwise the proposer's thread does.
+ *
+ * <p>The proposer's thread is a platform thread, and may block only for Raft.
  */
 final class Proposer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);

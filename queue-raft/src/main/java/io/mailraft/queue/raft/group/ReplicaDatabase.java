@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Reads go through {@link #get} and the scans. They block while the database is replaced, and
  * then read the new one.
+ *
+ * <p>Readers share a lock, which a replacement or {@link #close} takes exclusively. These wait for
+ * all readers, including a flush and the copy for a snapshot.
  */
 public final class ReplicaDatabase implements ReadView, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaDatabase.class);

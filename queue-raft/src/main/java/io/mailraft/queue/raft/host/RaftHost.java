@@ -98,7 +98,13 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
-/** Raft groups of one node, behind one port. */
+/**
+ * Raft groups of one node, behind one port.
+ *
+ * <p>The lock of this object guards the set of open groups. It is held while a group is opened,
+ * closed, deleted, or replaced after a recovery, and while a single node moves its Raft port. Its
+ * holder can therefore wait for the disk.
+ */
 public final class RaftHost implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 

@@ -10,7 +10,12 @@ import java.util.Collection;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 
-/** Periodic tasks of a host while its groups are open, on one thread. */
+/**
+ * Periodic tasks of a host while its groups are open, on one thread.
+ *
+ * <p>The tasks use a platform thread, so that they also run while virtual threads are stalled. They
+ * may block only for the local disk.
+ */
 final class RaftMaintenance implements AutoCloseable {
   /** Number of election timeouts without a message after which a connection is considered dead. */
   private static final int SILENT_TIMEOUTS = 10;

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * only after it is on disk, and keep the newest one. So if another node has a mark that this
  * storage lacks, the storage was set back, or another copy of it has run. Each mark names its
  * process, so a copy cannot catch up by running alone.
+ *
+ * <p>The lock is held while the file of the marks is written. Comparisons of marks do not take it.
+ * A platform thread writes the marks, and waits only for the local disk.
  */
 public final class StorageHistory {
   /** Time between two calls of {@link #review}. */
