@@ -83,6 +83,26 @@ final class SourceChecks {
   private static final Pattern MACHINE_PATH =
       Pattern.compile("(?<![\\w.~$}/*-])/(work|root|home|Users)/[\\w.*-]|\\b[A-Z]:\\\\Users\\b");
 
+  /** Hexadecimal word that is not a part of a longer id, like a UUID or a Message-ID. */
+  private static final Pattern HEX_WORD =
+      Pattern.compile("(?<![\\w-])(?<!\\w\\.)[0-9a-f]{7,40}(?![\\w@-]|\\.\\w)");
+
+  /** Usual lengths of a commit id, with both digits and letters. Ed25519 is an algorithm. */
+  private static final Pattern COMMIT_FORM =
+      Pattern.compile("(?!ed25519$)(?=.*\\d)(?=.*[a-f])(.{7,12}|.{40})");
+
+  /** End of a text that introduces a commit id: the word itself, or a version with a plus. */
+  private static final Pattern COMMIT_LABEL =
+      Pattern.compile("(?i)(\\bcommits?( id| hash)?\\W{1,3}|\\d\\.\\d+(-SNAPSHOT)?\\+)$");
+
+  /** End of a text that introduces another hexadecimal value. */
+  private static final Pattern OTHER_LABEL =
+      Pattern.compile("(?i)(\\bid|key|fingerprint|serial|hash|checksum|digest|sha-?\\d+)\\W{1,4}$");
+
+  private static final Pattern GIT_COMMAND = Pattern.compile("\\bgit ");
+  private static final String FORMAT_LEVELS_PAGE = "docs/internals/format-changes.md";
+  private static final String FORMAT_LEVELS_HEADER = "| level |";
+
   private SourceChecks() {}
 
   /** Returns all checks of single files. */
@@ -97,6 +117,7 @@ final class SourceChecks {
         SourceChecks::nonAscii,
         SourceChecks::packagePage,
         SourceChecks::pageTitle,
+        SourceChecks::commitIds,
         SourceChecks::registryHosts,
         SourceChecks::machinePaths);
   }
@@ -258,6 +279,46 @@ final class SourceChecks {
       findings.add(new Finding(file.path(), 1, "the page has no title"));
     }
     return List.copyOf(findings);
+  }
+
+  /**
+   * Checks that a Markdown page names no commit. Only RELEASING.md and the table of format levels
+   * need commit ids. The check goes by form and context, because a clone can lack the history.
+   */
+  static List<Finding> commitIds(SourceFile file) {
+    if (!file.path().endsWith(".md") || file.path().equals("RELEASING.md")) {
+      return List.of();
+    }
+    List<Finding> findings = new ArrayList<>();
+    boolean fenced = false;
+    boolean inLevels = false;
+    for (int i = 0; i < file.lines().size(); i++) {
+      String line = file.lines().get(i);
+      fenced ^= line.stripLeading().startsWith("```");
+      inLevels =
+          file.path().equals(FORMAT_LEVELS_PAGE)
+              && line.startsWith(inLevels ? "|" : FORMAT_LEVELS_HEADER);
+      if (inLevels) {
+        continue;
+      }
+      Matcher word = HEX_WORD.matcher(line);
+      while (word.find()) {
+        if (isCommitId(line.substring(0, word.start()), word.group(), fenced)) {
+          String text = "commit id " + word.group() + ": describe the present, or name a release";
+          findings.add(new Finding(file.path(), i + 1, text));
+        }
+      }
+    }
+    return List.copyOf(findings);
+  }
+
+  /** Blocks of code show output with other ids, so only the arguments of git count there. */
+  private static boolean isCommitId(String before, String word, boolean fenced) {
+    if (COMMIT_LABEL.matcher(before).find()) {
+      return true;
+    }
+    return COMMIT_FORM.matcher(word).matches()
+        && (fenced ? GIT_COMMAND.matcher(before).find() : !OTHER_LABEL.matcher(before).find());
   }
 
   static List<Finding> registryHosts(SourceFile file) {

@@ -200,6 +200,57 @@ final class SourceChecksTest {
   }
 
   @Test
+  void a_markdown_page_names_no_commit() {
+    assertThat(SourceChecks.commitIds(new SourceFile("a.md", "# A\n\nPassed at `3f9792a9`.\n")))
+        .hasToString("[a.md:3: commit id 3f9792a9: describe the present, or name a release]");
+    for (String text :
+        List.of(
+            "Since 5cc60be, the test waits.",
+            "It failed at 3f9792a9c01d.",
+            "| 0.1.0 | `" + "3f9792a9".repeat(5) + "` |",
+            "an earlier build (commit `79995322`)",
+            "the commit id 3f9792a9",
+            "[the change](https://example.com/mailraft/commit/3f9792a9)",
+            "```\nupgrade n3 (version 0.1.0+5cc60be) first\n```",
+            "```sh\ngit checkout 5cc60be\n```",
+            "```\noutput\n```\nPassed at 5cc60be.")) {
+      assertThat(SourceChecks.commitIds(new SourceFile("docs/a.md", text))).as(text).hasSize(1);
+    }
+    assertThat(SourceChecks.commitIds(new SourceFile("a.md", "5cc60be..3f9792a9"))).hasSize(2);
+  }
+
+  @Test
+  void other_ids_and_numbers_are_not_commit_ids() {
+    for (String text :
+        List.of(
+            "`mailraft why 1a228e1d3a30000000`",
+            "the event `1a2bbc0ebe4-0-11.0`",
+            "`<4a122a7a@example.com>` and `6f1c0c52-8a53-4c4e-9d0b-3b1f6d2a7e41`",
+            "`Feedback-ID: 7kq2m4xw9d.3f9a1c0b77e2:mailraft`",
+            "the key `3f9a1c0b`, or `--id 3f9a1c0b77e2`",
+            "the fingerprint `" + "3f9a1c0b".repeat(5) + "`",
+            "`" + "3f9a1c0b".repeat(4) + "` or `" + "3f9a1c0b".repeat(8) + "`",
+            "1 to `10000000`, at 1798042044",
+            "`--algorithm ed25519`, and a defaced page",
+            "```\nKEY       ACCOUNT\n3f9a1c0b  shop\n```")) {
+      assertThat(SourceChecks.commitIds(new SourceFile("docs/a.md", text))).as(text).isEmpty();
+    }
+  }
+
+  @Test
+  void the_page_on_releases_and_the_table_of_format_levels_can_name_commits() {
+    String text = "| level | since |\n|---|---|\n| 1 | `5cc60be` |\n\n| other |\n| 5cc60be |\n";
+    assertThat(SourceChecks.commitIds(new SourceFile("RELEASING.md", text))).isEmpty();
+    assertThat(SourceChecks.commitIds(new SourceFile("action.yml", text))).isEmpty();
+    assertThat(SourceChecks.commitIds(new SourceFile("docs/internals/format-changes.md", text)))
+        .extracting(Finding::line)
+        .containsExactly(6);
+    assertThat(SourceChecks.commitIds(new SourceFile("docs/a.md", text)))
+        .extracting(Finding::line)
+        .containsExactly(3, 6);
+  }
+
+  @Test
   void hosts_of_package_registries_are_not_allowed() {
     for (String host :
         List.of(
