@@ -276,7 +276,7 @@ class HttpGuardTest {
   }
 
   /**
-   * Returns the status of an HTTP/2 request. The frames are written by hand because HTTP clients
+   * Returns the status of an HTTP/2 request. This method writes the frames, because HTTP clients
    * cannot send a second host.
    */
   private int http2(String... fields) throws IOException {

@@ -730,7 +730,7 @@ class HttpServersTest {
   }
 
   /**
-   * Returns the status of an HTTP/1.1 request. The request is written by hand because HTTP clients
+   * Returns the status of an HTTP/1.1 request. This method writes the request, because HTTP clients
    * do not send a false Host.
    */
   private static int rawStatus(int port, String lines) throws IOException {

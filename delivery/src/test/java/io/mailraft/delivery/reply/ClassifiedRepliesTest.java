@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The newest shipped rules classify real replies as people do. */
+/** The newest shipped rules give real replies their model-labelled categories. */
 class ClassifiedRepliesTest {
   private final RuleClassifier classifier = new RuleClassifier();
 
   @ParameterizedTest
   @CsvSource({"replies.tsv, 99", "replies-for-rules.tsv, 99", "replies-held-back.tsv, 95"})
-  void most_replies_get_the_category_that_people_gave_them(String file, int percentMin)
+  void most_replies_get_their_model_labelled_category(String file, int percentMin)
       throws Exception {
     classifier.use(List.of(), ShippedRules.NEWEST);
     List<String> wrong = new ArrayList<>();
