@@ -35,7 +35,11 @@ import java.util.stream.Stream;
 final class TestBed implements AutoCloseable {
   private static final String LOG_SETTINGS = "nodes-logback.xml";
 
-  /** Short retry delays and timeouts, so that a sink that hangs does not block a node for long. */
+  /**
+   * Short retry delays and timeouts, so that a sink that hangs does not block a node for long. An
+   * overloaded node can reach {@code dataEndTimeout} although the sink has replied. I6 allows the
+   * resulting duplicate, but the check does not know this cause, and reports it.
+   */
   private static final String SINK_SETTINGS =
       "retry: [1s, 2s], commandTimeout: 10s, dataStartTimeout: 10s, dataBlockTimeout: 10s,"
           + " dataEndTimeout: 4s";
