@@ -1,6 +1,20 @@
-"""Lets three nodes from the Debian package live through 400 days; see docs/internals/testing.md.
+"""Lets three nodes from the Debian package live through 400 days.
 
-The operator in this script does only what the handbook asks for. Exits with 1 if a check has a finding."""
+Three machines with their own disks are set up as in docs/start/getting-started.md. A router delays packets between them, and its
+firewall forgets idle connections. The Internet is the model of bench/internet, with two name servers and pebble. One customer sends
+receipts by HTTPS on weekdays, and another one a campaign by SMTP every month. The operator makes a backup each week, and does only
+what the handbook asks for. The events are holidays, mail to dead hosts, failures of the name servers and of port 25, reboots during
+a campaign, a power failure of three days, and the replacement of a machine.
+
+The checks find:
+  in each call of status   a standstill of more than a minute without its cause; a problem without a reason
+  for each message         a loss, a change, a missing signature, a wrong final state; a duplicate without a power failure
+  for each client          an error while all nodes run; a certificate that is not valid on that day
+  at the end               missing renewals; old mail and audit entries; a growing data directory; unequal replicas
+
+Only the time of day jumps. Caches, rate limits and the daily checks of domains follow the monotonic clock, so they see only the real
+time of the run. Statistics are kept for 400 days, so the run does not show their end. Run nothing else on the machine: a long
+garbage collection causes an election, which is a finding. Exits with 1 if a check has a finding."""
 import argparse
 import contextlib
 import datetime

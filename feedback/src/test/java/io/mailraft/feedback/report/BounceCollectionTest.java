@@ -18,6 +18,9 @@ import org.junit.jupiter.api.Test;
 /**
  * Measurement with the public collection sisimai/set-of-emails, which is not part of the
  * repository. {@code MAILRAFT_BOUNCES} names its directory {@code maildir}.
+ *
+ * <p>The collection was known while the parser was written, so new bounces can be recognized less
+ * often.
  */
 @InTier(Tier.VOLUME)
 final class BounceCollectionTest {

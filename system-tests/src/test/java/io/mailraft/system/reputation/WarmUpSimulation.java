@@ -57,6 +57,8 @@ import java.util.stream.Stream;
  * each day. The account {@code bad} has an old list, and tries to hide from complaints. One
  * recipient complains about each message of {@code good}, and refuses others with the text of a
  * blocklisting.
+ *
+ * <p>Only the time of day jumps, so the simulation says nothing about rates per minute.
  */
 final class WarmUpSimulation {
   private static final int DAYS = 30;
