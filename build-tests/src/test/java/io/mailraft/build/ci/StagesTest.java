@@ -63,6 +63,10 @@ class StagesTest {
     return find("stage (\\S+)\n", run(status, "long"));
   }
 
+  private List<String> stagesWithResult() throws Exception {
+    return find("(\\S+) +passed", run(1, "results"));
+  }
+
   @Test
   void the_command_of_the_readme_runs_before_any_installation() throws Exception {
     String command = find("\n(mvn .*?) +#", Files.readString(ROOT.resolve("README.md"))).getFirst();
@@ -79,7 +83,7 @@ class StagesTest {
   }
 
   @Test
-  void long_continues_with_the_stages_that_have_not_passed_at_this_commit() throws Exception {
+  void long_continues_with_the_stages_that_have_not_passed() throws Exception {
     List<String> all = run(0, "list long").lines().toList();
     Path fault = Files.createFile(clone.resolve("target/zones-fails"));
     assertThat(stagesOfLong(1)).isEqualTo(all);
@@ -89,9 +93,49 @@ class StagesTest {
     assertThat(stagesOfLong(0)).containsExactly("zones");
     assertThat(stagesOfLong(0)).isEmpty();
     run(0, "results");
+  }
 
+  @Test
+  void results_belong_to_the_files_whether_or_not_they_are_committed() throws Exception {
+    shell(0, "echo 1 >New.java");
+    run(0, "default zones");
     shell(0, COMMIT);
-    assertThat(stagesOfLong(0)).isEqualTo(all);
+    assertThat(stagesWithResult()).containsExactly("default", "zones");
+
+    for (String change :
+        List.of(
+            "echo 2 >New.java",
+            "rm New.java",
+            "chmod +x New.java",
+            "git mv New.java Other.java",
+            "touch Other.java",
+            "mkdir admin && touch admin/icon.svg")) {
+      shell(0, change);
+      assertThat(stagesWithResult()).as(change).isEmpty();
+      shell(0, "git reset -q --hard && git clean -qfd");
+    }
+    assertThat(stagesWithResult()).containsExactly("default", "zones");
+  }
+
+  @Test
+  void a_page_is_an_input_only_of_the_stages_that_read_or_package_it() throws Exception {
+    shell(0, "mkdir docs && echo '\"../docs/patches.md\"' >PatchesTest.java");
+    run(0, "default zones ratis-bugs packages");
+
+    shell(0, "touch README.md ./docs/other.md ./docs/picture.png");
+    assertThat(stagesWithResult()).containsExactly("zones", "ratis-bugs");
+
+    shell(0, "touch ./docs/patches.md");
+    assertThat(stagesWithResult()).containsExactly("zones");
+  }
+
+  @Test
+  void the_page_of_a_class_that_is_not_listed_is_an_input_of_all_stages() throws Exception {
+    shell(0, "mkdir docs && echo '\"new.md\"' >NewTest.java");
+    run(0, "zones");
+
+    shell(0, "touch ./docs/new.md");
+    assertThat(stagesWithResult()).isEmpty();
   }
 
   @Test
@@ -104,12 +148,11 @@ class StagesTest {
   }
 
   @Test
-  void results_with_uncommitted_changes_do_not_count() throws Exception {
-    Path change = Files.createFile(clone.resolve("New.java"));
-    run(0, "long");
-    assertThat(run(1, "results")).doesNotContain("passed");
+  void a_stage_has_no_result_if_its_inputs_change_while_it_runs() throws Exception {
+    shell(0, PRINTING_STAGES + "run_tests() { touch New.java; }\nmain default zones");
+    assertThat(stagesWithResult()).containsExactly("zones");
 
-    Files.delete(change);
-    assertThat(run(1, "results")).doesNotContain("passed");
+    Files.delete(clone.resolve("New.java"));
+    assertThat(stagesWithResult()).isEmpty();
   }
 }
