@@ -27,16 +27,16 @@ jobs:
           # The stage "upgrade" builds the commit of the last release, so it needs the history.
           fetch-depth: ${{ inputs.stage == 'upgrade' && '0' || '1' }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+      - uses: actions/setup-java@d1374f8ac74474200d16ef8ecee22c7ae7a51880 # v6.3.0
         with:
           distribution: temurin
           java-version: 25
       - run: packaging/install-maven
-      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3.2.1
         with:
           init-shell: none
       - if: inputs.packages
-        uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        uses: actions/download-artifact@9000827ccba6bdab643e8b6fd33ac0654aef8333 # v8.0.2
         with:
           artifact-ids: ${{ inputs.packages }}
           path: target/packages
@@ -49,7 +49,7 @@ jobs:
           MAILRAFT_PREBUILT: ${{ inputs.packages && '1' || '' }}
       # A job that exceeds its time is cancelled.
       - if: failure() || cancelled()
-        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         with:
           name: reports of ${{ inputs.stage }} on ${{ inputs.runner }}
           path: target/ci
