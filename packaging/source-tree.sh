@@ -4,7 +4,8 @@
 home="$root/ops/target/mailraft"
 
 # Each build has its own directory below builds, and the link "current" leads to the last one. A running process holds a lock
-# on the directory of its build. Directories without such a lock are removed.
+# on the directory of its build. Directories without such a lock are removed. A JVM loads classes while it runs, so its
+# files must not change.
 
 # Whether this is a source tree that the caller can build.
 buildable() {

@@ -34,7 +34,13 @@ import java.util.List;
 import java.util.Optional;
 import org.snakeyaml.engine.v2.nodes.Node;
 
-/** Loader of the settings of a node. */
+/**
+ * Loader of the settings of a node.
+ *
+ * <p>The YAML trees of all sources are merged before they are read, so readers and errors are the
+ * same for one file and for many. Variables are matched with the keys that the readers request,
+ * because a list of them would be a second schema.
+ */
 public final class ConfigLoader {
   private static final String DEFAULTS = "defaults";
 

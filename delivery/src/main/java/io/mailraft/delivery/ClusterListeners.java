@@ -8,6 +8,8 @@ import java.util.OptionalInt;
 /**
  * Addresses at which this cluster accepts SMTP. Mail that an MX record sends there would loop.
  *
+ * <p>The port counts too, because a node can share its machine with another mail server.
+ *
  * @param all listeners of every node, and public addresses that lead to them
  */
 public record ClusterListeners(List<Listener> all) {

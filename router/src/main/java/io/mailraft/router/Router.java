@@ -21,6 +21,8 @@ import java.util.stream.Stream;
  * front. The own zone of the account and X-Sending-Zone are always first. The first rule that
  * matches a usable zone decides. All other mail goes to {@link #DEFAULT_ZONE}. Mail for a suspended
  * zone waits there.
+ *
+ * <p>A suspended zone is not skipped, because its mail would then leave from the wrong addresses.
  */
 public final class Router {
   /** Name of the zone for mail that no rule assigns. */

@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * certificate. A failure to bind is a problem, and does not stop the node. Thread-safe.
  *
  * <p>The lock is held while the port is bound. Requests do not take it.
+ *
+ * <p>The port stays bound between orders. A conflict then shows at once instead of at the first
+ * renewal, and load balancers can check the port.
  */
 public final class AcmeListener {
   private static final Logger LOG = LoggerFactory.getLogger(AcmeListener.class);

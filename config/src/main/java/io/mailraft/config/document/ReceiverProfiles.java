@@ -14,6 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Profiles of large receivers that this program contains: limits that the receivers publish. They
  * apply where the operator has set nothing.
+ *
+ * <p>Figures from other sources are old or guessed, and a wrong limit would slow mail down without
+ * a visible cause.
  */
 public final class ReceiverProfiles {
   private static final Map<Integer, ReceiverTable> VERSIONS = new ConcurrentHashMap<>();

@@ -10,6 +10,9 @@ import java.util.Optional;
  * One source of a zone's pool: a local address, the address of a proxy, or a node with its own
  * addresses.
  *
+ * <p>A source that is named by its node keeps this name as its id, because containers change their
+ * addresses. Otherwise a new address would begin the warm-up again, and escape a suspension.
+ *
  * @param id the address, or the name of the node; see {@link #idOf}
  * @param name name in EHLO; if absent, the name of the node
  * @param weight share of the messages at each receiver, relative to the other weights; 1 to 1,000

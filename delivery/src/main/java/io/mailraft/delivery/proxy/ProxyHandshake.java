@@ -58,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  * a frozen process, the kernel does only the former.
  *
  * <p>Each step has a deadline, and an answer has at most 262 bytes (I13).
+ *
+ * <p>Netty's handler for SOCKS5 is not used, because it has one timeout for login and connection,
+ * and reports their failures alike.
  */
 final class ProxyHandshake extends ChannelDuplexHandler {
   /** Longest time for a step that depends only on the proxy. */

@@ -33,6 +33,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Limited domains need {@link LimitedDomainMemory}. Without it, the claims of a site that is
  * held back are deferred.
+ *
+ * <p>The limit goes to the leader, because each claim that is granted and then returned costs two
+ * log entries.
  */
 final class DomainClaimLimiter {
   /** Time for which a limited domain may hold claims in advance. */

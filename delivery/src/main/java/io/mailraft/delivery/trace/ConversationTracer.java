@@ -15,6 +15,8 @@ import java.util.Set;
 /**
  * Running traces of SMTP conversations. Thread-safe. A connection joins the traces of its host when
  * it is open, and again with each transaction.
+ *
+ * <p>A trace that nobody reads ends by itself, so no command is needed to end it.
  */
 public final class ConversationTracer {
   private static final int TRACES_MAX = 10;

@@ -25,6 +25,9 @@ import java.util.function.Predicate;
  *
  * <p>The key is a secret of the cluster. It is created when the cluster document first has the
  * section {@code reports}. While this node cannot read the key, mail has its original senders.
+ *
+ * <p>The domain of a return path is fixed when the message is accepted. Greylisting needs the same
+ * sender in each attempt, and event loops cannot read the database.
  */
 public final class SignedReturnPaths implements ReturnPaths {
   /** Name of the secret with the key. */

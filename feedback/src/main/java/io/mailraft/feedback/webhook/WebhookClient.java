@@ -55,6 +55,9 @@ import org.jspecify.annotations.Nullable;
  * HTTP client that sends signed requests to endpoints. Connects only to addresses that {@link
  * EndpointAddresses} has checked, without a proxy, and follows no redirects. Thread-safe; calls
  * block.
+ *
+ * <p>The client is that of Armeria, because the client of the JDK always resolves the name itself,
+ * and could then connect to another address than the checked one.
  */
 public final class WebhookClient implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);

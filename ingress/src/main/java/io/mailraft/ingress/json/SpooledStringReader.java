@@ -17,6 +17,8 @@ import java.util.Optional;
  * number to find a spooled string again.
  *
  * <p>This class also checks the encoding and the size of the text.
+ *
+ * <p>Jackson keeps each string in memory, and an attachment can be larger than the heap.
  */
 final class SpooledStringReader extends BlockInputStream {
   /** Limit of a string that remains in the text, in raw bytes. */

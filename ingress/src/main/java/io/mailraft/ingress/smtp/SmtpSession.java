@@ -102,6 +102,9 @@ final class SmtpSession {
    * Reads the PROXY header if the connection comes from a load balancer. Called once, before the
    * banner.
    *
+   * <p>The header is never optional, because a proxy passes on what clients send. A client could
+   * then choose its own address.
+   *
    * @return whether the client may begin a session; otherwise, the session has ended
    */
   boolean identifyClient() {

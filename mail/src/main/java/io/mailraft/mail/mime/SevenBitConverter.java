@@ -28,6 +28,9 @@ import java.util.Set;
  * their 8-bit characters.
  *
  * <p>Memory does not depend on the size of the message, except for header sections of parts.
+ *
+ * <p>Parts with only short ASCII lines are encoded too, because the header of a part names its
+ * encoding before the content is known.
  */
 public final class SevenBitConverter {
   /** Length of a line that is allowed, with its CRLF (RFC 5321 4.5.3.1.6). */

@@ -26,6 +26,8 @@ import javax.crypto.spec.SecretKeySpec;
  * Only the last segment is shorter; it can be empty. The nonce has the number of the segment and
  * whether it is the last one (the STREAM construction), so segments cannot be moved, removed or
  * added.
+ *
+ * <p>PBKDF2 is in the JDK. Argon2 would load Bouncy Castle into each command.
  */
 final class BackupCipher {
   private static final String MAGIC = "mailraft encrypted backup 1\n";

@@ -16,6 +16,9 @@ import picocli.CommandLine.Spec;
 /**
  * Base of all commands: output, and errors of the command line. {@link #prepare} adds the options
  * that all commands have.
+ *
+ * <p>The options are not inherited by picocli, because they would then appear in the help of groups
+ * like {@code mailraft account}.
  */
 public abstract class BaseCommand {
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -49,6 +49,9 @@ import org.slf4j.LoggerFactory;
  * request lists the held claims, and the leader returns all other claims of this node to the queue.
  * Each subscription has a generation number. Claims that arrive on an older subscription are
  * dropped, because the leader has already returned them to the queue.
+ *
+ * <p>A claim only refers to its message. Otherwise the leader would send the content again to nodes
+ * that already store it.
  */
 public final class ClaimReceiver
     implements RaftGroupHandle.Listener, ProgressWatch.ClaimIntake, AutoCloseable {

@@ -18,6 +18,9 @@ import java.util.stream.Stream;
  * Namespace of the key-value store: its name, the type of its values, and how backups treat them.
  * The class that owns the entries declares it as a constant. Immutable.
  *
+ * <p>Each entry stores its treatment, so backup and restore need no list of the namespaces of other
+ * modules. A value is parsed only when it is used, so a damaged entry can still be replaced.
+ *
  * @param <T> type of the values; immutable, and with {@code equals}
  */
 public final class Namespace<T> {

@@ -16,11 +16,18 @@ import java.util.concurrent.BlockingQueue;
  * node compresses it once, and only its readers decompress it. Apply copies the bytes, so replicas
  * agree even if their libraries differ (I8).
  *
+ * <p>A frame that cannot be decompressed fails only the attempts of its message. The size of a
+ * frame depends on its content, and TLS between the nodes does not hide the size.
+ *
  * @param compressed whether the bytes are a Zstandard frame (RFC 8878) with the size and the
  *     checksum of its content
  */
 public record Chunk(ByteString bytes, boolean compressed) {
-  /** Largest content of a chunk, and so of a message in a single record, in bytes. */
+  /**
+   * Largest content of a chunk, and so of a message in a single record, in bytes.
+   *
+   * <p>With chunks of 1 MiB, 50 large messages at a time would not fit a heap of 256 MiB.
+   */
   public static final int BYTES_MAX = 256 << 10;
 
   /** Smaller chunks would save less than a page of the disk. */

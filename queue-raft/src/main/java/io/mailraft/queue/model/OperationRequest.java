@@ -11,6 +11,9 @@ import java.util.Optional;
 /**
  * An operation with its parameters.
  *
+ * <p>A cancellation notifies nobody by default, because operators mostly cancel spam with forged
+ * senders.
+ *
  * @param reason author and reason, at most 1,000 characters; stored in the timeline, with held
  *     deliveries, and as the last reply of cancelled ones
  * @param zone for {@code MOVE}: the new zone; otherwise empty

@@ -24,6 +24,8 @@ import java.util.function.BiPredicate;
  * Drains of nodes. A draining node gets no new claims and leads no group, but still stores mail and
  * accepts it from clients. The drain is replicated and survives restarts (I10). Thread-safe.
  * Changes block until they are committed and this node has applied them.
+ *
+ * <p>The node keeps accepting mail because clients with a fixed server would fail otherwise.
  */
 public final class Drains {
   private final KeyValueStore entries;

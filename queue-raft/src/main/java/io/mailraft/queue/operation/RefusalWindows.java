@@ -16,6 +16,9 @@ import java.util.SequencedMap;
  * Refusals of the last time in the whole cluster, for each rule and receiver. Only the leader of
  * the control group counts. A new leader starts from zero, because a receiver that still refuses
  * mail soon reaches the limit again. Not thread-safe.
+ *
+ * <p>The counts are not replicated, because a log record for each refusal would cost more than the
+ * delivery.
  */
 final class RefusalWindows {
   /** Maximum number of receivers; the one without refusals for the longest time is dropped. */

@@ -44,6 +44,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Client side of the streams to one other node. The first call opens a stream. If the stream
  * breaks, the next call opens a new one. Thread-safe.
+ *
+ * <p>The streams use the Raft port, so that a node has one address and one TLS configuration. The
+ * client of Ratis cannot replace them, because it cannot push claims.
  */
 public final class PeerClient implements PeerService, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);

@@ -21,6 +21,9 @@ import java.util.function.Consumer;
  *
  * <p>The high-water mark of message ids and the outcome journal are kept. Message ids therefore
  * continue after that mark, and unconfirmed outcomes are still reported.
+ *
+ * <p>A rejoin is a command of its own, because the node must not vote meanwhile, and Ratis cannot
+ * change the election settings of a running server.
  */
 public final class Rejoin {
   /** Longest wait for the other nodes, for example until a container has its network. */

@@ -27,6 +27,9 @@ import org.rocksdb.TablePropertiesCollectorFactory;
  * <p>The settings suit a queue. Rows exist only for a short time, so write buffers are as large as
  * the node's memory budget allows. In queue tables, a file with many deletions is compacted
  * immediately, so that scans need not skip deleted rows.
+ *
+ * <p>Other tables are not compacted in this way, because their rows are not deleted in the order of
+ * the keys. Each delivery from a deep queue would then write tens of kilobytes.
  */
 final class RocksOptions implements AutoCloseable {
   /** Values of at least this size go to a blob file, if the table has blob files. */

@@ -12,6 +12,8 @@ import java.util.function.ToLongFunction;
  * <p>The user of a share keeps its {@link #limit}, because only the user can decide whether to
  * wait, refuse or evict. This class counts the use, and keeps all shares of clients within {@link
  * #CLIENTS}.
+ *
+ * <p>The counters are static because a process has one heap, also if tests run several nodes in it.
  */
 @SuppressWarnings("ImmutableEnumChecker") // A process has one heap, and so one set of counters.
 public enum HeapShare {

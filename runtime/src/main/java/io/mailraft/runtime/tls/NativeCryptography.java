@@ -50,6 +50,9 @@ public final class NativeCryptography {
    * JDK's own one uses the instructions of the processor only in code of the optimizing compiler,
    * which takes thousands of messages. All other algorithms stay those of the JDK. Further calls
    * have no effect.
+   *
+   * <p>Installing the whole provider would also replace the parsers of keys, on some platforms
+   * only.
    */
   public static void preferAesGcm() {
     CORRETTO

@@ -146,7 +146,12 @@ public final class AcmeFollower {
     return TlsKeyPair.of(certificate.key().getPrivate(), certificate.chain());
   }
 
-  /** Returns the certificate for listeners. It is self-signed until the first order succeeds. */
+  /**
+   * Returns the certificate for listeners. It is self-signed until the first order succeeds.
+   *
+   * <p>The node must run to answer the challenge, and without TLS, clients could send passwords in
+   * clear text.
+   */
   public TlsIdentity identity() {
     return identity;
   }

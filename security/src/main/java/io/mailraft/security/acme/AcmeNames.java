@@ -47,7 +47,12 @@ final class AcmeNames {
     this.store = store;
   }
 
-  /** Returns whether the cluster can have a node that knows only the names of the document. */
+  /**
+   * Returns whether the cluster can have a node that knows only the names of the document.
+   *
+   * <p>The names of the nodes do not count then, because an older leader would remove them after
+   * each election.
+   */
   boolean isUpgrading() {
     return cluster.formatLevel() < AcmeSettings.NODE_NAMES_LEVEL;
   }

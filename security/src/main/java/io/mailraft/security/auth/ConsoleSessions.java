@@ -454,6 +454,7 @@ public final class ConsoleSessions {
     return !session.getEnded() && session.getUntilMillis() > clock.millis();
   }
 
+  /** Keeps the row, so that the session still counts for {@link #SESSIONS_PER_ACCOUNT_MAX}. */
   private void markEnded(String key) throws QueueException {
     var _ =
         entries.update(

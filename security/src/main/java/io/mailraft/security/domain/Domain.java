@@ -20,7 +20,12 @@ public record Domain(StoredDomain stored, List<DkimKey> keys, long revision) {
     keys = List.copyOf(keys);
   }
 
-  /** Returns what remains of a removed domain. */
+  /**
+   * Returns what remains of a removed domain.
+   *
+   * <p>The name stays, because otherwise the owner of the parent domain, or any account without
+   * domains, could use it.
+   */
   static Domain removed(String name) {
     return new Domain(StoredDomain.newBuilder().setName(name).build(), List.of(), 0);
   }

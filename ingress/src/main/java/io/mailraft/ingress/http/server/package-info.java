@@ -26,8 +26,8 @@
  * <h2>Security</h2>
  *
  * The number of concurrent requests is limited, and one client (an account, or else a network) can
- * use half of it ({@link io.mailraft.runtime.limit.KeyedPermits}). Responses contain no text of
- * unexpected exceptions.
+ * use half of it ({@link io.mailraft.runtime.limit.KeyedPermits}). A lower share would reject the
+ * usual single application on an idle node. Responses contain no text of unexpected exceptions.
  */
 @NullMarked
 package io.mailraft.ingress.http.server;

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Ratis 3.3.1 binds its port once. So further gRPC services of the same server listen on the new
  * address, and the first ones keep the connections to other nodes. Not thread-safe.
+ *
+ * <p>A single node moves its port with its first join token. It must not restart for that, because
+ * no other node could accept mail meanwhile.
  */
 public final class RaftPort implements AutoCloseable {
   /** Key of the port in the parameters of Ratis. */

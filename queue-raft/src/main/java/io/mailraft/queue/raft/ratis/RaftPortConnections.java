@@ -39,6 +39,9 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionCont
  * <p>gRPC has no limit of connections, and Ratis 3.3.1 does not configure its sockets. The limit is
  * added by the factory that creates the listening socket. Rejected calls use memory until their
  * caller ends them, so the number of calls of a connection is limited, too.
+ *
+ * <p>The copy of gRPC in Ratis enforces its own limit of calls only after the client has confirmed
+ * it (CVE-2026-47244), so one connection could use up the heap.
  */
 public final class RaftPortConnections implements AutoCloseable {
   private static final int UNAUTHENTICATED_MAX = 512;

@@ -28,6 +28,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * <p>Ratis 3.3.1 keeps each snapshot chunk that it has sent until its timeout ends, even if the
  * response came long before. With chunks on the heap, that is all data that the network carries in
  * that time, which can exceed the heap (I9). Mapped chunks are in the page cache and need no heap.
+ *
+ * <p>The timeout cannot be shorter, because the follower verifies all files before its last
+ * response.
  */
 public final class RaftTransport implements RpcType {
   @Override

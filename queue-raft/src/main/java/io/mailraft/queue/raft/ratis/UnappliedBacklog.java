@@ -30,6 +30,8 @@ import org.slf4j.LoggerFactory;
  * whatever happens to this request. An entry that is not known to be committed may need just this
  * request, which reports the commit. There are few of them, because a leader has only one or two
  * entries in progress at a time (see {@code Proposer}).
+ *
+ * <p>Rejecting the requests would not help, because Ratis sends them again at once.
  */
 public final class UnappliedBacklog {
   private static final Logger LOG = LoggerFactory.getLogger(UnappliedBacklog.class);

@@ -47,6 +47,9 @@ import java.util.stream.Collectors;
  * <p><b>Cost.</b> Waiting deliveries are kept in a queue by time, and by node, domain and lane. The
  * whole queue is checked once a second, otherwise only its head. One plan checks only a few lanes
  * for which a node has no room.
+ *
+ * <p>The claiming node selects the source, so the leader need not read messages. With the source in
+ * the key of the queue, each change of a pool would rewrite rows.
  */
 public final class Reassignments {
   /**

@@ -15,6 +15,10 @@ import java.util.TreeSet;
  * Event stream of a shard: for each log entry, the references to its events in their order. A
  * reference is removed with its event, or when the leader trims the start of the stream. The apply
  * thread owns this object.
+ *
+ * <p>All accounts share the stream, because a stream for each would need a second one for the
+ * operator. References are removed singly, because a cut at one position would delete the unread
+ * events of small accounts.
  */
 public final class EventStreamTable {
   private final HistoryTotals totals;
