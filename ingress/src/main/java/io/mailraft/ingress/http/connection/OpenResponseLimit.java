@@ -60,6 +60,7 @@ public final class OpenResponseLimit implements DecoratingHttpServiceFunction {
       return HttpResponse.of(
           ResponseHeaders.of(HttpStatus.SERVICE_UNAVAILABLE, HttpHeaderNames.RETRY_AFTER, "5"));
     }
+    // A cancelled request counts until its work has ended, such as the check of its password.
     RequestEnd.afterWork(context, permit.get()::release);
     return delegate.serve(context, request);
   }

@@ -28,7 +28,7 @@ import org.apache.james.mime4j.stream.RecursionMode;
 
 /**
  * Reader of one form: {@code application/x-www-form-urlencoded} (URL Standard 5.1) or {@code
- * multipart/form-data} (RFC 7578).
+ * multipart/form-data} (RFC 7578). The values are in a spool file, not in the heap.
  */
 public final class FormReader {
   /** Enough for the default limit of recipients, each in its own field. */

@@ -32,6 +32,8 @@ final class UnauthenticatedTurns {
   private static final int WAITING_BYTES_MAX = 256 << 10;
 
   private static final long TURN_NANOS = 1_000_000;
+
+  /** These connections therefore get about an eighth of the time, including TLS handshakes. */
   private static final int PAUSE_PER_WORK = 7;
 
   /** A turn that includes a freeze of the process must not keep members out for long. */

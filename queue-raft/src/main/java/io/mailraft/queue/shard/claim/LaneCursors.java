@@ -24,7 +24,10 @@ import java.util.function.Supplier;
  * next scan would read the tombstones of all rows that were claimed since.
  */
 public final class LaneCursors {
-  /** Maximum memory of the cursors on any heap. A lane without a cursor needs a longer seek. */
+  /**
+   * Maximum memory of the cursors on any heap. If their memory is full, the cursor that was not
+   * used for the longest time is dropped. A lane without a cursor needs a longer seek.
+   */
   public static final long BYTES_MAX = 24L << 20;
 
   /** Estimate for a cursor, without the two copies of its names. */

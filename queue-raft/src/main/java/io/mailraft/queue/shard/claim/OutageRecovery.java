@@ -36,7 +36,10 @@ public final class OutageRecovery {
 
   private static final int OUTAGES_MAX = 10_000;
   private static final int ROWS_PER_STEP = 5_000;
+
+  /** Deliveries of the first step. After each full step, the next one has a quarter more. */
   private static final int FIRST_BATCH = 10;
+
   private static final int BATCH_MAX = 1000;
 
   private static final int TESTS_PER_STEP = 5;
