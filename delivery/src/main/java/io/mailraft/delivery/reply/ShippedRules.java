@@ -8,11 +8,15 @@ import java.nio.charset.StandardCharsets;
 /**
  * Versions of the rules that this program contains. Nodes keep older versions, because all nodes of
  * a cluster use the same one.
+ *
+ * <p>The rules of a released version never change. To change rules, add real replies to {@code
+ * replies-for-rules.tsv} of the tests, and run {@code ClassifiedRepliesTest}.
  */
 public final class ShippedRules {
+  /** Remove a version, and raise this number, when no directly upgradable release uses it. */
   public static final int OLDEST = 1;
 
-  /** To add a version, add its file {@code rules-N.txt} and raise this number. */
+  /** To add a version, copy the newest {@code rules-N.txt} and raise this number. */
   public static final int NEWEST = 1;
 
   private ShippedRules() {}
