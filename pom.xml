@@ -817,6 +817,7 @@
           <systemPropertyVariables>
             <mailraft.root>${maven.multiModuleProjectDirectory}</mailraft.root>
             <mailraft.tiers>${tier}</mailraft.tiers>
+            <mailraft.tests.times>${project.build.directory}/surefire-reports/class-times.txt</mailraft.tests.times>
             <junit.jupiter.execution.parallel.enabled>${mailraft.tests.parallel}</junit.jupiter.execution.parallel.enabled>
           </systemPropertyVariables>
           <environmentVariables>
