@@ -18,9 +18,11 @@
 
   <!-- A module can depend only on modules above it. -->
   <modules>
+    <module>background-tests</module>
     <module>harness</module>
     <module>build-tests</module>
     <module>api-proto</module>
+    <module>api-client</module>
     <module>testkit</module>
     <module>runtime</module>
     <module>config</module>
@@ -80,6 +82,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>
+    <maven-api.version>3.10.3</maven-api.version>
     <micrometer.version>1.18.1</micrometer.version>
     <mime4j.version>0.8.16</mime4j.version>
     <netty.version>4.2.22.Final</netty.version>
@@ -128,15 +131,11 @@
 
     <!-- Tiers of tests, separated by commas. CONTRIBUTING.md lists them. -->
     <tier>default</tier>
-    <!-- Test processes of a module. -->
-    <mailraft.tests.forks>1</mailraft.tests.forks>
     <!-- Whether the test classes of a module can run in one process at the same time. -->
     <mailraft.tests.parallel>false</mailraft.tests.parallel>
     <mailraft.tests.heap>768m</mailraft.tests.heap>
     <!-- Ahead-of-time cache for the nodes of tests. The default tier starts too few nodes to gain from one. -->
     <mailraft.tests.aot></mailraft.tests.aot>
-    <mailraft.unchecked.keep>false</mailraft.unchecked.keep>
-    <mailraft.dependency-rules.skip>false</mailraft.dependency-rules.skip>
   </properties>
 
   <dependencyManagement>
@@ -173,6 +172,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-api-proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-api-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -692,13 +696,6 @@
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>${enforcer-plugin.version}</version>
-        <dependencies>
-          <dependency>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>extra-enforcer-rules</artifactId>
-            <version>${extra-enforcer-rules.version}</version>
-          </dependency>
-        </dependencies>
         <executions>
           <execution>
             <id>tools</id>
@@ -718,90 +715,15 @@
               </rules>
             </configuration>
           </execution>
-          <execution>
-            <id>dependencies</id>
-            <phase>process-classes</phase>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${mailraft.dependency-rules.skip}</skip>
-              <rules>
-                <dependencyConvergence />
-                <!-- Versions with known vulnerabilities, direct or transitive. Add a line for each advisory that concerns a library here. -->
-                <bannedDependencies>
-                  <excludes>
-                    <!-- CVE-2026-33870, -33871, -42581, -47244, -50560, -45416, -56819, -75596; 4.2.18 fixes 30 more -->
-                    <exclude>io.netty:netty-*:(,4.2.18.Final)</exclude>
-                    <!-- CVE-2026-54513, GHSA-72hv-8253-57qq, GHSA-r7wm-3cxj-wff9 -->
-                    <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.4)</exclude>
-                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.4)</exclude>
-                    <!-- CVE-2026-1225, -9828, -13006; GHSA-jhq6-gfmj-v8fx -->
-                    <exclude>ch.qos.logback:*:(,1.5.35)</exclude>
-                    <!-- CVE-2026-40983, -40984, -59295, -59296 -->
-                    <exclude>io.micrometer:micrometer-*:(,1.16.7)</exclude>
-                    <!-- CVE-2026-0636, -5588, -5598, -8763, -12803, -12816, -12860, -13506, -58062, -59650 -->
-                    <exclude>org.bouncycastle:*:(,1.85)</exclude>
-                    <!-- CVE-2024-7254 -->
-                    <exclude>com.google.protobuf:protobuf-java*:(,3.25.5)</exclude>
-                    <!-- CVE-2024-25638, CVE-2023-50387, CVE-2023-50868 -->
-                    <exclude>dnsjava:dnsjava:(,3.6.0)</exclude>
-                    <!-- CVE-2025-7962 -->
-                    <exclude>org.eclipse.angus:angus-mail:(,2.0.4)</exclude>
-                    <exclude>org.eclipse.angus:smtp:(,2.0.4)</exclude>
-                    <!-- DOMPurify: CVE-2026-41238 to -41240, -49458, -49459, -49978 -->
-                    <exclude>org.webjars:swagger-ui:(,5.32.7)</exclude>
-                    <!-- CVE-2026-22028 -->
-                    <exclude>org.webjars.npm:preact:[10.26.5,10.28.2)</exclude>
-                    <!-- CVE-2026-24400 -->
-                    <exclude>org.assertj:assertj-core:(,3.27.7)</exclude>
-                    <!-- CVE-2022-25647 -->
-                    <exclude>com.google.code.gson:gson:(,2.8.9)</exclude>
-                    <!-- CVE-2023-2976 -->
-                    <exclude>com.google.guava:guava:(,32.0.0-jre)</exclude>
-                    <!-- CVE-2024-1735 and earlier -->
-                    <exclude>com.linecorp.armeria:*:(,1.27.2)</exclude>
-                  </excludes>
-                  <includes>
-                    <!-- BoringSSL and its classes have versions of their own. -->
-                    <include>io.netty:netty-tcnative-*</include>
-                  </includes>
-                </bannedDependencies>
-                <banDuplicatePomDependencyVersions />
-              </rules>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>${compiler-plugin.version}</version>
         <configuration>
-          <!-- The compiler runs in Maven's JVM. .mvn/jvm.config opens it for Error Prone, and switches off C2, which costs more time than it saves. -->
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
-          <compilerArgument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</compilerArgument>
           <compilerArgs>
-            <!-- processing: no processor claims our annotations; requires-*: libraries name no stable modules;
-                 classfile: libraries refer to annotations that they do not ship;
-                 path: a module that has only tests has no directory of main classes. -->
-            <arg>-Xlint:all,-processing,-requires-automatic,-classfile,-path</arg>
-            <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+            <arg>-proc:none</arg>
           </compilerArgs>
         </configuration>
       </plugin>
@@ -811,9 +733,10 @@
         <configuration>
           <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. -->
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+          <!-- background-tests fails if no module has the test. -->
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <forkCount>${mailraft.tests.forks}</forkCount>
           <systemPropertyVariables>
             <mailraft.root>${maven.multiModuleProjectDirectory}</mailraft.root>
             <mailraft.tiers>${tier}</mailraft.tiers>
@@ -841,89 +764,137 @@
         <mailraft.native.classifier>linux-aarch_64</mailraft.native.classifier>
       </properties>
     </profile>
-    <!-- Compiles without static analysis. -->
+    <!-- The static checks. They have classes of their own, because the compiler does not check what is already compiled. -->
     <profile>
-      <id>quick</id>
+      <id>lint</id>
       <properties>
-        <mailraft.unchecked.keep>true</mailraft.unchecked.keep>
-        <mailraft.dependency-rules.skip>true</mailraft.dependency-rules.skip>
+        <tier>lint</tier>
       </properties>
       <build>
+        <directory>${project.basedir}/target/lint</directory>
         <plugins>
           <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths combine.self="override" />
-              <compilerArgument combine.self="override" />
-              <compilerArgs combine.self="override">
-                <arg>-proc:none</arg>
-              </compilerArgs>
-            </configuration>
-          </plugin>
-          <plugin>
-            <artifactId>maven-resources-plugin</artifactId>
+            <artifactId>maven-enforcer-plugin</artifactId>
             <executions>
               <execution>
-                <id>mark-unchecked-classes</id>
-                <phase>initialize</phase>
+                <id>dependencies</id>
+                <phase>process-classes</phase>
                 <goals>
-                  <goal>copy-resources</goal>
+                  <goal>enforce</goal>
                 </goals>
                 <configuration>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                  <resources>
-                    <resource>
-                      <directory>${maven.multiModuleProjectDirectory}/.mvn</directory>
+                  <rules>
+                    <dependencyConvergence />
+                    <!-- Versions with known vulnerabilities, direct or transitive. Add a line for each advisory that concerns a library here. -->
+                    <bannedDependencies>
+                      <excludes>
+                        <!-- CVE-2026-33870, -33871, -42581, -47244, -50560, -45416, -56819, -75596; 4.2.18 fixes 30 more -->
+                        <exclude>io.netty:netty-*:(,4.2.18.Final)</exclude>
+                        <!-- CVE-2026-54513, GHSA-72hv-8253-57qq, GHSA-r7wm-3cxj-wff9 -->
+                        <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.4)</exclude>
+                        <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.4)</exclude>
+                        <!-- CVE-2026-1225, -9828, -13006; GHSA-jhq6-gfmj-v8fx -->
+                        <exclude>ch.qos.logback:*:(,1.5.35)</exclude>
+                        <!-- CVE-2026-40983, -40984, -59295, -59296 -->
+                        <exclude>io.micrometer:micrometer-*:(,1.16.7)</exclude>
+                        <!-- CVE-2026-0636, -5588, -5598, -8763, -12803, -12816, -12860, -13506, -58062, -59650 -->
+                        <exclude>org.bouncycastle:*:(,1.85)</exclude>
+                        <!-- CVE-2024-7254 -->
+                        <exclude>com.google.protobuf:protobuf-java*:(,3.25.5)</exclude>
+                        <!-- CVE-2024-25638, CVE-2023-50387, CVE-2023-50868 -->
+                        <exclude>dnsjava:dnsjava:(,3.6.0)</exclude>
+                        <!-- CVE-2025-7962 -->
+                        <exclude>org.eclipse.angus:angus-mail:(,2.0.4)</exclude>
+                        <exclude>org.eclipse.angus:smtp:(,2.0.4)</exclude>
+                        <!-- DOMPurify: CVE-2026-41238 to -41240, -49458, -49459, -49978 -->
+                        <exclude>org.webjars:swagger-ui:(,5.32.7)</exclude>
+                        <!-- CVE-2026-22028 -->
+                        <exclude>org.webjars.npm:preact:[10.26.5,10.28.2)</exclude>
+                        <!-- CVE-2026-24400 -->
+                        <exclude>org.assertj:assertj-core:(,3.27.7)</exclude>
+                        <!-- CVE-2022-25647 -->
+                        <exclude>com.google.code.gson:gson:(,2.8.9)</exclude>
+                        <!-- CVE-2023-2976 -->
+                        <exclude>com.google.guava:guava:(,32.0.0-jre)</exclude>
+                        <!-- CVE-2024-1735 and earlier -->
+                        <exclude>com.linecorp.armeria:*:(,1.27.2)</exclude>
+                      </excludes>
                       <includes>
-                        <include>unchecked-classes.txt</include>
+                        <!-- BoringSSL and its classes have versions of their own. -->
+                        <include>io.netty:netty-tcnative-*</include>
                       </includes>
-                    </resource>
-                  </resources>
+                    </bannedDependencies>
+                    <banDuplicatePomDependencyVersions />
+                  </rules>
                 </configuration>
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <!-- The compiler runs in Maven's JVM. .mvn/jvm.config opens it for Error Prone, and switches off C2, which costs more time than it saves. -->
+              <showWarnings>true</showWarnings>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+              <compilerArgs combine.self="override">
+                <arg>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</arg>
+                <!-- processing: no processor claims our annotations; requires-*: libraries name no stable modules;
+                     classfile: libraries refer to annotations that they do not ship;
+                     path: a module that has only tests has no directory of main classes. -->
+                <arg>-Xlint:all,-processing,-requires-automatic,-classfile,-path</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
         </plugins>
       </build>
     </profile>
-    <!-- Deletes the classes of a quick build, so that Error Prone and NullAway see all sources. -->
+    <!-- Otherwise, each module would wait for the tests of the modules that it imports. -->
     <profile>
-      <id>after-quick</id>
+      <id>background-tests</id>
       <activation>
         <file>
-          <exists>${basedir}/target/unchecked-classes.txt</exists>
+          <exists>src/test/java</exists>
         </file>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
       </activation>
       <build>
         <plugins>
           <plugin>
-            <artifactId>maven-clean-plugin</artifactId>
+            <artifactId>maven-surefire-plugin</artifactId>
             <executions>
               <execution>
-                <id>delete-unchecked-classes</id>
-                <phase>initialize</phase>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>io.mailraft</groupId>
+            <artifactId>mailraft-background-tests</artifactId>
+            <version>${project.version}</version>
+            <executions>
+              <execution>
+                <phase>test</phase>
                 <goals>
-                  <goal>clean</goal>
+                  <goal>test</goal>
                 </goals>
-                <configuration>
-                  <skip>${mailraft.unchecked.keep}</skip>
-                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
-                  <filesets>
-                    <fileset>
-                      <directory>${project.build.outputDirectory}</directory>
-                    </fileset>
-                    <fileset>
-                      <directory>${project.build.testOutputDirectory}</directory>
-                    </fileset>
-                    <!-- Last, in case the build is interrupted. -->
-                    <fileset>
-                      <directory>${project.build.directory}</directory>
-                      <includes>
-                        <include>unchecked-classes.txt</include>
-                      </includes>
-                    </fileset>
-                  </filesets>
-                </configuration>
               </execution>
             </executions>
           </plugin>
@@ -953,28 +924,6 @@
         <tier>all</tier>
         <mailraft.tests.aot>${project.build.directory}/nodes.aot</mailraft.tests.aot>
       </properties>
-    </profile>
-    <!-- Uses the classes of an earlier build as they are. .ci/run tests in several runs of Maven, but compiles only in the first one. -->
-    <profile>
-      <id>compiled</id>
-      <properties>
-        <enforcer.skip>true</enforcer.skip>
-        <maven.main.skip>true</maven.main.skip>
-        <maven.resources.skip>true</maven.resources.skip>
-        <protobuf.skip>true</protobuf.skip>
-        <mailraft.unchecked.keep>true</mailraft.unchecked.keep>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <!-- The classes of tests. The property for them would also skip the tests. -->
-              <skip>true</skip>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

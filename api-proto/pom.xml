@@ -17,10 +17,6 @@
       <artifactId>protobuf-java</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java-util</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>
     </dependency>
@@ -28,26 +24,11 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-okhttp</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>de.siegmar</groupId>
-      <artifactId>fastcsv</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-harness</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
+    <!-- This code is generated. The profile "lint" does not check it, and needs no classes of its own. -->
+    <directory>${project.basedir}/target</directory>
     <plugins>
       <plugin>
         <groupId>io.github.ascopes</groupId>
@@ -88,13 +69,10 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- The code here is generated: no lint, no Error Prone. -->
           <annotationProcessorPaths combine.self="override" />
-          <compilerArgument combine.self="override" />
           <compilerArgs combine.self="override">
-            <arg>-Xlint:none</arg>
+            <arg>-proc:none</arg>
           </compilerArgs>
-          <proc>none</proc>
         </configuration>
       </plugin>
     </plugins>

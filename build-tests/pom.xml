@@ -56,6 +56,7 @@
     <profile>
       <id>format</id>
       <properties>
+        <tier>lint</tier>
         <test>FormattingTest</test>
         <mailraft.formatter.apply>true</mailraft.formatter.apply>
       </properties>

@@ -11,14 +11,14 @@
   <artifactId>mailraft-ingress</artifactId>
   <name>Mailraft: ingress</name>
 
-  <properties>
-    <mailraft.tests.forks>3</mailraft.tests.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-api-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-api-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>

@@ -11,10 +11,6 @@
   <artifactId>mailraft-node</artifactId>
   <name>Mailraft: node</name>
 
-  <properties>
-    <mailraft.tests.forks>3</mailraft.tests.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>

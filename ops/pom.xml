@@ -18,6 +18,10 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-api-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-runtime</artifactId>
     </dependency>
     <dependency>
@@ -69,32 +73,6 @@
       </resource>
     </resources>
     <plugins>
-      <!-- Reads the classes of all libraries, so it runs only here, where all of them are. -->
-      <plugin>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>classes</id>
-            <phase>process-classes</phase>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <banDuplicateClasses>
-                  <findAllDuplicates>true</findAllDuplicates>
-                  <ignoreWhenIdentical>true</ignoreWhenIdentical>
-                  <ignoreClasses>
-                    <!-- ratis-thirdparty-misc carries its own build of these annotations. -->
-                    <ignoreClass>org.jspecify.annotations.*</ignoreClass>
-                    <ignoreClass>android.annotation.*</ignoreClass>
-                  </ignoreClasses>
-                </banDuplicateClasses>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- The program of ./mailraft: the jar of this module and its dependencies in one directory. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
@@ -137,6 +115,46 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>lint</id>
+      <build>
+        <plugins>
+          <!-- Reads the classes of all libraries, so it runs only here, where all of them are. -->
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <dependencies>
+              <dependency>
+                <groupId>org.codehaus.mojo</groupId>
+                <artifactId>extra-enforcer-rules</artifactId>
+                <version>${extra-enforcer-rules.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>classes</id>
+                <phase>process-classes</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <banDuplicateClasses>
+                      <findAllDuplicates>true</findAllDuplicates>
+                      <ignoreWhenIdentical>true</ignoreWhenIdentical>
+                      <ignoreClasses>
+                        <!-- ratis-thirdparty-misc carries its own build of these annotations. -->
+                        <ignoreClass>org.jspecify.annotations.*</ignoreClass>
+                        <ignoreClass>android.annotation.*</ignoreClass>
+                      </ignoreClasses>
+                    </banDuplicateClasses>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- For packaging/build: the list of components (SBOM) of the program. -->
     <profile>
       <id>package</id>

@@ -52,7 +52,7 @@ build() {
   # Generated sources of removed protobuf messages would break the build.
   rm -rf -- "$root"/*/target/generated-sources "$root"/*/target/protobuf-maven-plugin
   touch -- "$home/building"
-  if ! (cd -- "$root" && JAVA_HOME="$java_home" mvn -B "-Dbuild.commit=$(commit)" -Dstyle.color=never -Pquick -Dmaven.test.skip=true -pl ops,torture -am package) 2>&1 </dev/null | show_progress; then
+  if ! (cd -- "$root" && JAVA_HOME="$java_home" mvn -B "-Dbuild.commit=$(commit)" -Dstyle.color=never -Dmaven.test.skip=true -pl ops,torture -am package) 2>&1 </dev/null | show_progress; then
     # Before 3.9, Maven cannot even run the plugin that checks its version.
     if [[ "$(JAVA_HOME="$java_home" mvn -B --version 2>/dev/null </dev/null)" =~ Apache\ Maven\ (3[.][0-9][.][0-9]+) ]]; then
       die "Maven ${BASH_REMATCH[1]} is too old: install Maven 3.10 or later, for example with \"sudo packaging/install-maven\""
@@ -87,7 +87,7 @@ take_build() {
   build=
   for tries in 1 2 3 4 5; do
     exec 8<&-
-    build="$(readlink -e -- "$home/current")" && [ -d "$build/lib" ] || die "there is no build below $root, and this command cannot create one: run \"mvn -Pquick package\" in a source tree as a user who can write there"
+    build="$(readlink -e -- "$home/current")" && [ -d "$build/lib" ] || die "there is no build below $root, and this command cannot create one: run \"mvn -DskipTests package\" in a source tree as a user who can write there"
     # Without flock there are no builds, so nothing is removed.
     command -v flock >/dev/null || break
     # If the build was removed before it was locked, there is a later one.

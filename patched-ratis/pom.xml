@@ -33,6 +33,8 @@
   </dependencies>
 
   <build>
+    <!-- These sources are not ours. The profile "lint" does not check them, and needs no classes of its own. -->
+    <directory>${project.basedir}/target</directory>
     <sourceDirectory>${project.build.directory}/generated-sources/ratis</sourceDirectory>
     <resources>
       <resource>
@@ -119,13 +121,11 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Our rules of static analysis do not apply to these sources. -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <showWarnings>false</showWarnings>
           <annotationProcessorPaths combine.self="override" />
-          <compilerArgument combine.self="override" />
           <compilerArgs combine.self="override">
             <arg>-proc:none</arg>
           </compilerArgs>

@@ -11,10 +11,6 @@
   <artifactId>mailraft-queue-raft</artifactId>
   <name>Mailraft: queue-raft</name>
 
-  <properties>
-    <mailraft.tests.forks>3</mailraft.tests.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -27,6 +23,10 @@
     <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-api-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-api-client</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>

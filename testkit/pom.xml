@@ -17,6 +17,10 @@
       <artifactId>mailraft-api-proto</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-api-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

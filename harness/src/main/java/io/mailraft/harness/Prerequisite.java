@@ -38,6 +38,7 @@ public enum Prerequisite {
       "is_root && test -e /dev/loop-control && has losetup mkfs.ext4 fsfreeze"),
   MAILGUN_JS("mailgun.js in NODE_PATH", "has_npm mailgun.js"),
   MAIL_SRS("libmail-srs-perl", "perl -e 'use Mail::SRS'"),
+  MAVEN("Maven", "has mvn"),
   MSMTP("msmtp", "has msmtp"),
   NETWORK_NAMESPACES("root, iproute2 and nftables", "is_root && has ip nft nsenter"),
   NODEMAILER("nodemailer in NODE_PATH", "has_npm nodemailer"),

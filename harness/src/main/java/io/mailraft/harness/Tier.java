@@ -5,9 +5,11 @@ import java.util.Locale;
 
 /**
  * Set of tests with the same needs. {@code mvn verify -Dtier=NAME,NAME} runs tiers by their {@link
- * #label}. The first five run after each push, and the others in {@code .ci/run long}.
+ * #label}. The first six run after each push, and the others in {@code .ci/run long}.
  */
 public enum Tier {
+  /** Checks sources or classes without running them. {@code mvn -Plint verify} runs it. */
+  LINT(5),
   /** Needs only the JDK. Only one test of this tier starts a cluster. */
   DEFAULT(5),
   /** Needs much generated input, many connections, or timeouts that really expire. */

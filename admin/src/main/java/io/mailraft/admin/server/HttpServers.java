@@ -237,7 +237,7 @@ public final class HttpServers implements AutoCloseable {
         .orElseThrow(() -> new IllegalStateException("the listener is not open"));
   }
 
-  /** Starts to close all listeners. Netty's threads need two seconds without events to end. */
+  /** Starts to close all listeners. */
   public CompletableFuture<Void> closeAsync() {
     return CompletableFuture.allOf(
         Stream.concat(Stream.of(http, admin), optional.stream())

@@ -79,6 +79,16 @@ class CheckReportsTest {
   }
 
   @Test
+  void the_slowest_classes_of_all_modules_come_first_with_their_wall_and_cpu_time()
+      throws Exception {
+    report("OtherTest", "");
+    Files.writeString(directory.resolve("class-times.txt"), "p.BusyTest 9.0 17.2\n");
+    Path module = Files.createDirectory(directory.resolve("module"));
+    Files.writeString(module.resolve("class-times.txt"), "p.WaitingTest 40.1 0.9\n");
+    assertThat(check(0)).contains("  40 s     1 s  p.WaitingTest\n   9 s    17 s  p.BusyTest\n");
+  }
+
+  @Test
   void a_run_without_tests_fails() throws Exception {
     assertThat(check(1)).contains("tests: none");
   }

@@ -27,7 +27,7 @@ class StagesTest {
       for each in find_jdk need_{debian,conda,test_programs,ghost,container_engine} install_conda test_packages; do
         eval "$each() { echo installs; }"
       done
-      for each in stage_{lint,workflows,docs,torture,packages,upgrade,arm64,year,chart,bare}; do eval "$each() { :; }"; done
+      for each in lint_scripts stage_{workflows,docs,torture,packages,upgrade,arm64,year,chart,bare}; do eval "$each() { :; }"; done
       run_tests() { echo "runs $*"; test ! -e "target/$stage-fails"; echo ends; }
       """;
 
@@ -76,7 +76,7 @@ class StagesTest {
 
   @Test
   void long_runs_each_tier_once() throws Exception {
-    String tiers = "default," + String.join(",", find("-Dtier=(\\S+)", run(0, "long")));
+    String tiers = "default," + String.join(",", find("(?:-Dtier=|-P)(\\S+)", run(0, "long")));
 
     assertThat(tiers.split(",", -1))
         .containsExactlyInAnyOrderElementsOf(Stream.of(Tier.values()).map(Tier::label).toList());

@@ -3,16 +3,17 @@ package io.mailraft.build.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Runs all source checks on the repository. */
-@Order(1) // Cheap checks run first.
+@InTier(Tier.LINT)
 final class SourceTreeTest {
 
   @Test

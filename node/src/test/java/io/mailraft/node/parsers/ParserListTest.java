@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class ParserListTest {
   private static final List<String> MODULES =
       List.of(
-          "api-proto",
+          "api-client",
           "runtime",
           "config",
           "router",

@@ -8,16 +8,17 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.EvaluationResult;
+import io.mailraft.harness.InTier;
+import io.mailraft.harness.Tier;
 import io.mailraft.system.structure.BacktrackingRule.Exemption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Imports between modules, and cycles between packages and classes. */
-@Order(1) // Cheap checks run first.
+@InTier(Tier.LINT)
 final class ModuleRulesTest {
   private static final String ROOT = "io.mailraft";
   private static final String SAMPLES = "io.mailraft.system.structure.samples";

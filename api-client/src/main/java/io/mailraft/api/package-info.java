@@ -1,12 +1,12 @@
 /**
- * The formats that nodes, logs, databases and clients share, as Protocol Buffers.
+ * Code for the formats that nodes, logs, databases and clients share.
  *
  * <h2>Purpose</h2>
  *
- * The files of the package {@code mailraft.admin.v1} are the public admin API. {@code link.proto}
- * holds the calls between nodes, {@code log.proto} the records of the Raft logs, {@code
- * stored.proto} the values in the databases. The Java classes in the packages below this one are
- * generated, except those of {@code client} and {@code suppression}.
+ * The module {@code api-proto} defines the formats as Protocol Buffers, and generates their classes
+ * into packages below this one. The files of the package {@code mailraft.admin.v1} are the public
+ * admin API. {@code link.proto} holds the calls between nodes, {@code log.proto} the records of the
+ * Raft logs, {@code stored.proto} the values in the databases.
  *
  * <h2>Invariants</h2>
  *

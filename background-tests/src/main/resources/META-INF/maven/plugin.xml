@@ -1,0 +1,39 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Not generated, because the generator would delay the tests of each build by seconds. -->
+<plugin>
+  <groupId>@project.groupId@</groupId>
+  <artifactId>@project.artifactId@</artifactId>
+  <version>@project.version@</version>
+  <goalPrefix>background-tests</goalPrefix>
+  <mojos>
+    <mojo>
+      <goal>test</goal>
+      <implementation>io.mailraft.background.BackgroundTestsMojo</implementation>
+      <language>java</language>
+      <instantiationStrategy>per-lookup</instantiationStrategy>
+      <requiresDependencyResolution>test</requiresDependencyResolution>
+      <threadSafe>true</threadSafe>
+      <parameters>
+        <parameter>
+          <name>session</name>
+          <type>org.apache.maven.execution.MavenSession</type>
+          <required>true</required>
+          <editable>false</editable>
+        </parameter>
+      </parameters>
+      <configuration>
+        <session default-value="${session}" />
+      </configuration>
+      <requirements>
+        <requirement>
+          <role>org.apache.maven.lifecycle.LifecycleExecutor</role>
+          <field-name>lifecycle</field-name>
+        </requirement>
+        <requirement>
+          <role>org.apache.maven.plugin.BuildPluginManager</role>
+          <field-name>plugins</field-name>
+        </requirement>
+      </requirements>
+    </mojo>
+  </mojos>
+</plugin>
