@@ -732,7 +732,7 @@
         <version>${surefire-plugin.version}</version>
         <configuration>
           <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. -->
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages</argLine>
           <!-- background-tests fails if no module has the test. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <trimStackTrace>false</trimStackTrace>
@@ -833,7 +833,7 @@
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <!-- The compiler runs in Maven's JVM. .mvn/jvm.config opens it for Error Prone, and switches off C2, which costs more time than it saves. -->
+              <!-- The compiler runs in Maven's JVM. .mvn/jvm.config opens it for Error Prone. -->
               <showWarnings>true</showWarnings>
               <annotationProcessorPaths>
                 <path>

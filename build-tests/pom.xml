@@ -35,7 +35,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- The formatter needs the same packages of the compiler as Error Prone. -->
-          <argLine>-Xmx${mailraft.tests.heap} "@${maven.multiModuleProjectDirectory}/.mvn/jvm.config"</argLine>
+          <argLine>"@${maven.multiModuleProjectDirectory}/.mvn/jvm.config"</argLine>
           <systemPropertyVariables>
             <mailraft.formatter.apply>${mailraft.formatter.apply}</mailraft.formatter.apply>
             <mailraft.formatter.version>${google-java-format.version}</mailraft.formatter.version>

@@ -41,13 +41,11 @@ public final class BackgroundTestsMojo extends AbstractMojo {
 
   @Override
   public void execute() throws MojoFailureException {
-    // The next goals of the module change its class path, and the module of the session.
+    // The next goals of the module change its class path.
     MavenProject module = session.getCurrentProject().clone();
-    MavenSession copy = session.clone();
-    copy.setCurrentProject(module);
     Map<String, Future<?>> all;
     synchronized (STARTED) {
-      STARTED.put(module.getBasedir().getName(), PROCESSES.submit(() -> runSurefire(copy)));
+      STARTED.put(module.getBasedir().getName(), PROCESSES.submit(() -> runSurefire(module)));
       if (STARTED.size() < modulesWithTests().count()) {
         return;
       }
@@ -66,7 +64,9 @@ public final class BackgroundTestsMojo extends AbstractMojo {
     return session.getProjects().stream().filter(each -> each.getPlugin(THIS_PLUGIN) != null);
   }
 
-  private MojoExecution runSurefire(MavenSession ofModule) throws Exception {
+  private MojoExecution runSurefire(MavenProject module) throws Exception {
+    MavenSession ofModule = session.clone();
+    ofModule.setCurrentProject(module); // Only for this thread.
     MojoExecution surefire =
         lifecycle.calculateExecutionPlan(ofModule, SUREFIRE).getMojoExecutions().getFirst();
     plugins.executeMojo(ofModule, surefire);

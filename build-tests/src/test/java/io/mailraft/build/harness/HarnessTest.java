@@ -79,7 +79,7 @@ class HarnessTest {
   @Test
   void an_unknown_tier_is_refused() throws IOException {
     assertThat(output(Samples.Tiers.class, "-Dmailraft.tiers=slow"))
-        .contains("unknown tier \"slow\"; use default, ");
+        .contains("unknown tier \"slow\"; use lint, default, ");
   }
 
   @Test
