@@ -131,6 +131,8 @@
 
     <!-- Tiers of tests, separated by commas. CONTRIBUTING.md lists them. -->
     <tier>default</tier>
+    <!-- Test processes of a module with many slow tests. In the default tier, a further process costs more than it saves. -->
+    <mailraft.tests.forks>1</mailraft.tests.forks>
     <!-- Whether the test classes of a module can run in one process at the same time. -->
     <mailraft.tests.parallel>false</mailraft.tests.parallel>
     <mailraft.tests.heap>768m</mailraft.tests.heap>
@@ -909,6 +911,7 @@
         </property>
       </activation>
       <properties>
+        <mailraft.tests.forks>3</mailraft.tests.forks>
         <mailraft.tests.aot>${project.build.directory}/nodes.aot</mailraft.tests.aot>
       </properties>
     </profile>

@@ -30,6 +30,15 @@
   </dependencies>
 
   <build>
+    <!-- Creates the empty directory of main classes. Without it, each build would compile the tests again. -->
+    <resources>
+      <resource>
+        <directory>src</directory>
+        <excludes>
+          <exclude>**</exclude>
+        </excludes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>

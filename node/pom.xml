@@ -11,6 +11,10 @@
   <artifactId>mailraft-node</artifactId>
   <name>Mailraft: node</name>
 
+  <properties>
+    <forkCount>${mailraft.tests.forks}</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>

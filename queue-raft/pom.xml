@@ -11,6 +11,10 @@
   <artifactId>mailraft-queue-raft</artifactId>
   <name>Mailraft: queue-raft</name>
 
+  <properties>
+    <forkCount>${mailraft.tests.forks}</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>

@@ -1,5 +1,7 @@
 package io.mailraft.background;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +82,7 @@ public final class BackgroundTestsMojo extends AbstractMojo {
       try {
         each.getValue().get();
       } catch (ExecutionException e) {
-        getLog().error(each.getKey() + ": " + e.getCause().getMessage());
+        getLog().error(each.getKey() + ": " + requireNonNull(e.getCause()).getMessage());
         getLog().debug(e);
         failed.add(each.getKey());
       } catch (InterruptedException e) {

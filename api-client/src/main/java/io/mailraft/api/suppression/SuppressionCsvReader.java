@@ -90,6 +90,7 @@ public final class SuppressionCsvReader implements AutoCloseable {
    * @param millis reader of a date, which returns Unix milliseconds or throws {@link
    *     DateTimeException}
    */
+  @SuppressWarnings("removal") // Otherwise, text after a closing quote would end the whole import.
   public SuppressionCsvReader(Reader in, Suppression defaults, ToLongFunction<String> millis) {
     this.reader =
         CsvReader.builder()

@@ -214,7 +214,7 @@ final class SourceChecksTest {
             "```\nupgrade n3 (version 0.1.0+5cc60be) first\n```",
             "```sh\ngit checkout 5cc60be\n```",
             "```\noutput\n```\nPassed at 5cc60be.")) {
-      assertThat(SourceChecks.commitIds(new SourceFile("docs/a.md", text))).as(text).hasSize(1);
+      assertThat(SourceChecks.commitIds(new SourceFile("docs/index.md", text))).as(text).hasSize(1);
     }
     assertThat(SourceChecks.commitIds(new SourceFile("a.md", "5cc60be..3f9792a9"))).hasSize(2);
   }
@@ -233,7 +233,7 @@ final class SourceChecksTest {
             "1 to `10000000`, at 1798042044",
             "`--algorithm ed25519`, and a defaced page",
             "```\nKEY       ACCOUNT\n3f9a1c0b  shop\n```")) {
-      assertThat(SourceChecks.commitIds(new SourceFile("docs/a.md", text))).as(text).isEmpty();
+      assertThat(SourceChecks.commitIds(new SourceFile("docs/index.md", text))).as(text).isEmpty();
     }
   }
 
@@ -245,7 +245,7 @@ final class SourceChecksTest {
     assertThat(SourceChecks.commitIds(new SourceFile("docs/internals/format-changes.md", text)))
         .extracting(Finding::line)
         .containsExactly(6);
-    assertThat(SourceChecks.commitIds(new SourceFile("docs/a.md", text)))
+    assertThat(SourceChecks.commitIds(new SourceFile("docs/index.md", text)))
         .extracting(Finding::line)
         .containsExactly(3, 6);
   }

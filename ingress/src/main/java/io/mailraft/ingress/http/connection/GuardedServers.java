@@ -1,13 +1,9 @@
 package io.mailraft.ingress.http.connection;
 
-import com.linecorp.armeria.common.util.EventLoopGroups;
-import com.linecorp.armeria.common.util.ThreadFactories;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.channel.ChannelPipeline;
-import io.netty.channel.EventLoopGroup;
-import java.time.Duration;
 import java.util.function.Consumer;
 
 /** Builders of HTTP servers whose connections have the guards of this package (I13). */
@@ -16,8 +12,6 @@ public final class GuardedServers {
   private static final int STREAM_WINDOW_BYTES = 64 << 10;
 
   private static final int CONNECTION_WINDOW_BYTES = 128 << 10;
-
-  private static final Duration ACCEPTOR_STOP_MAX = Duration.ofSeconds(15);
 
   private GuardedServers() {}
 
@@ -42,7 +36,7 @@ public final class GuardedServers {
   private static ServerBuilder builder(
       Consumer<ChannelPipeline> admission, Consumer<ChannelPipeline> closing) {
     return Server.builder()
-        .bossGroupFactory(GuardedServers::acceptor)
+        .bossGroupFactory(AcceptorThread::new)
         .meterRegistry(new CompositeMeterRegistry())
         .http2MaxStreamsPerConnection(OpenResponseLimit.STREAMS_PER_CONNECTION)
         .http2InitialStreamWindowSize(STREAM_WINDOW_BYTES)
@@ -55,14 +49,5 @@ public final class GuardedServers {
         .childChannelPipelineCustomizer(closing)
         .childChannelPipelineCustomizer(ControlFrameLimit::addTo)
         .childChannelPipelineCustomizer(EarlyResponseReset::addTo);
-  }
-
-  /** By default, this thread would delay the end of its server by two seconds. */
-  private static EventLoopGroup acceptor(String name) {
-    return EventLoopGroups.builder()
-        .numThreads(1)
-        .threadFactory(ThreadFactories.newEventLoopThreadFactory(name, false))
-        .gracefulShutdown(Duration.ZERO, ACCEPTOR_STOP_MAX)
-        .build();
   }
 }
