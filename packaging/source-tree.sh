@@ -87,7 +87,7 @@ take_build() {
   build=
   for tries in 1 2 3 4 5; do
     exec 8<&-
-    build="$(readlink -e -- "$home/current")" && [ -d "$build/lib" ] || die "there is no build below $root, and this command cannot create one: run \"mvn -DskipTests package\" in a source tree as a user who can write there"
+    build="$(readlink -e -- "$home/current")" && [ -d "$build/lib" ] || die "there is no build below $root, and this command cannot create one: run \"./mailraft --version\" in a source tree as a user who can write there"
     # Without flock there are no builds, so nothing is removed.
     command -v flock >/dev/null || break
     # If the build was removed before it was locked, there is a later one.

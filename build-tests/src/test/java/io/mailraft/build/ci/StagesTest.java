@@ -118,15 +118,15 @@ class StagesTest {
   }
 
   @Test
-  void a_page_is_an_input_only_of_the_stages_that_read_or_package_it() throws Exception {
+  void a_page_is_an_input_only_of_the_stages_that_read_it() throws Exception {
     shell(0, "mkdir docs && echo '\"../docs/patches.md\"' >PatchesTest.java");
     run(0, "default zones ratis-bugs packages");
 
     shell(0, "touch README.md ./docs/other.md ./docs/picture.png");
-    assertThat(stagesWithResult()).containsExactly("zones", "ratis-bugs");
+    assertThat(stagesWithResult()).containsExactly("zones", "ratis-bugs", "packages");
 
     shell(0, "touch ./docs/patches.md");
-    assertThat(stagesWithResult()).containsExactly("zones");
+    assertThat(stagesWithResult()).containsExactly("zones", "packages");
   }
 
   @Test
