@@ -733,9 +733,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire-plugin.version}</version>
         <configuration>
-          <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. With less metaspace, loading classes
-               would cause full collections. -->
-          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m</argLine>
+          <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. With less space for
+               classes and code, their growth would cause full collections. -->
+          <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m</argLine>
           <!-- background-tests fails if no module has the test. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <trimStackTrace>false</trimStackTrace>

@@ -10,8 +10,8 @@
  * <h2>Known limits</h2>
  *
  * The summary of Maven marks the last module as failed. Its error names the modules whose tests
- * have failed. {@code mvn install} installs a module before its tests have ended. If a module
- * does not compile, the build fails without waiting for the running tests.
+ * have failed. {@code mvn install} installs a module before its tests have ended. If a module does
+ * not compile, the build fails without waiting for the running tests.
  */
 @NullMarked
 package io.mailraft.background;

@@ -8,10 +8,12 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.HttpServiceWithRoutes;
 import com.linecorp.armeria.server.HttpStatusException;
 import com.linecorp.armeria.server.Route;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.grpc.DelegatingHttpJsonTranscodingService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import com.linecorp.armeria.server.grpc.HttpJsonTranscodingOptions;
 import com.linecorp.armeria.server.grpc.HttpJsonTranscodingQueryParamMatchRule;
@@ -53,7 +55,7 @@ public final class AdminJsonApi {
   private static final Duration TIMEOUT = Duration.ofMinutes(11);
 
   private final Map<String, AdminMethod> methods;
-  private final GrpcService service;
+  private final HttpServiceWithRoutes service;
   private final HttpService live;
   private final HeapBudget heap;
 
@@ -72,13 +74,18 @@ public final class AdminJsonApi {
             .collect(
                 Collectors.toUnmodifiableMap(
                     method -> method.verb() + " " + method.pattern(), Function.identity()));
-    this.service =
+    GrpcService grpc =
         GrpcService.builder()
             .addServiceDefinitions(services)
             .supportedSerializationFormats(GrpcSerializationFormats.JSON)
             .jsonMarshallerFactory(_ -> new JsonMessages())
             .useBlockingTaskExecutor(true)
-            .enableHttpJsonTranscoding(
+            .build();
+    this.service =
+        DelegatingHttpJsonTranscodingService.builder(grpc)
+            .serviceDescriptors(services.stream().map(UntypedMessages::describe).toList())
+            .protoSerialization(false)
+            .options(
                 HttpJsonTranscodingOptions.builder()
                     // The default rules ignore parameters in camel case.
                     .queryParamMatchRules(

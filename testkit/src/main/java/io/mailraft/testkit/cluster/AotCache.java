@@ -28,6 +28,9 @@ final class AotCache {
   /** Nodes of tests run too briefly to benefit from the C2 compiler. */
   private static final String ONE_COMPILER = "-XX:TieredStopAtLevel=1";
 
+  /** The default without C2 is so small that growing code causes full collections. */
+  private static final String CODE_SPACE = "-XX:ReservedCodeCacheSize=240m";
+
   /** A second node would cost more than its classes save later. */
   private static final int NODES = 1;
 
@@ -53,8 +56,8 @@ final class AotCache {
         .filter(file ->
             USABLE.computeIfAbsent(
                 file, cache -> isFresh(cache, classes) || create(cache, classes, launcher)))
-        .map(file -> List.of(ONE_COMPILER, "-XX:AOTCache=" + file))
-        .orElse(List.of(ONE_COMPILER));
+        .map(file -> List.of(ONE_COMPILER, CODE_SPACE, "-XX:AOTCache=" + file))
+        .orElse(List.of(ONE_COMPILER, CODE_SPACE));
   }
 
   private static boolean isFresh(Path cache, List<Path> classes) {
