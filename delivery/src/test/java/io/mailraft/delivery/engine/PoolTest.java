@@ -168,7 +168,7 @@ class PoolTest {
   @CsvSource({"2,true", "20,true", "20,false"})
   void a_burst_is_shared_by_weight(int connections, boolean nextHop) throws Exception {
     // A faster source sends more. So the receiver must set the pace, and not the load of the CPU.
-    try (SmtpSink sink = sink(taking(Duration.ofMillis(5L * connections)));
+    try (SmtpSink sink = sink(taking(Duration.ofMillis(3L * connections)));
         Rig rig =
             (nextHop
                     ? Rig.to(sink.port())

@@ -87,7 +87,7 @@ public final class DeliveryLog {
         new GeneratedKey(secrets, SECRET, "the delivery log waits for the key of its hashes");
     this.events = new EventJson(queue::cluster);
     this.clock = clock;
-    this.search = new LogSearch(files, () -> key.read().map(AddressHashes::new));
+    this.search = new LogSearch(files, () -> key.read().map(AddressHashes::new), System::nanoTime);
   }
 
   /** Starts to write. The node must have joined its cluster. */

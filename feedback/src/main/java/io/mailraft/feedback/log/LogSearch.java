@@ -25,6 +25,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.zip.ZipException;
@@ -48,11 +49,13 @@ final class LogSearch {
 
   private final LogFiles files;
   private final Supplier<Optional<AddressHashes>> hashes;
+  private final LongSupplier nanos;
   private final Semaphore turn = new Semaphore(1, true);
 
-  LogSearch(LogFiles files, Supplier<Optional<AddressHashes>> hashes) {
+  LogSearch(LogFiles files, Supplier<Optional<AddressHashes>> hashes, LongSupplier nanos) {
     this.files = files;
     this.hashes = hashes;
+    this.nanos = nanos;
   }
 
   /** Newest matches so far, oldest first. */
@@ -80,7 +83,7 @@ final class LogSearch {
   }
 
   private LogAnswer search(LogQuestion question) throws IOException {
-    long endNanos = System.nanoTime() + TIME_MAX.toNanos();
+    long endNanos = nanos.getAsLong() + TIME_MAX.toNanos();
     String text = AsciiCase.lower(MessageIdField.bare(question.getText()));
     List<String> wanted =
         Stream.concat(Stream.of(text), MailAddress.spellings(question.getText()).stream())
@@ -109,7 +112,7 @@ final class LogSearch {
         all.truncated = older.truncated;
         all.damaged |= older.damaged;
       }
-      if (all.truncated || System.nanoTime() - endNanos > 0) {
+      if (all.truncated || nanos.getAsLong() - endNanos > 0) {
         next = all.truncated || name.equals(names.first()) ? "" : name;
         break;
       }

@@ -39,7 +39,7 @@ class LogFilesTest {
   }
 
   private LogAnswer find(String text, int limit) throws Exception {
-    return new LogSearch(new LogFiles(directory, now::get), () -> Optional.of(hashes))
+    return new LogSearch(new LogFiles(directory, now::get), () -> Optional.of(hashes), () -> 0)
         .find(LogQuestion.newBuilder().setText(text).setLimit(limit).build());
   }
 
