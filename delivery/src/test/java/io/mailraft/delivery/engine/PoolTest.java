@@ -176,10 +176,17 @@ class PoolTest {
                 .connections(connections)
                 .pool(A + "*3", B + "*2", C)
                 .start()) {
-      for (int i = 0; i < 300; i++) {
-        rig.engine.offer(rig.message("a@[127.0.0.1]"));
+      // Mail that has waited for seconds returns, and the queue offers it again.
+      int open = 300;
+      while (open > 0) {
+        for (int i = 0; i < open; i++) {
+          rig.engine.offer(rig.message("a@[127.0.0.1]"));
+        }
+        var unsent =
+            rig.await(open).stream().filter(each -> !(each instanceof Outcome.Delivered)).toList();
+        assertThat(unsent).allMatch(Outcome.Returned.class::isInstance);
+        open = unsent.size();
       }
-      assertThat(rig.await(300)).allMatch(Outcome.Delivered.class::isInstance);
       assertShares(300);
       assertThat(sink.connections()).isLessThan(60);
     }
