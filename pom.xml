@@ -736,7 +736,7 @@
           <!-- Tests run too briefly to benefit from the C2 compiler and from parallel collection. With less space for
                classes and code, their growth would cause full collections. -->
           <argLine>--enable-native-access=ALL-UNNAMED -Xmx${mailraft.tests.heap} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m</argLine>
-          <!-- background-tests fails if no module has the test. -->
+          <!-- Most modules lack the test of -Dtest. The plugin background-tests fails the build if all of them lack it. -->
           <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <trimStackTrace>false</trimStackTrace>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -866,7 +866,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- Otherwise, each module would wait for the tests of the modules that it imports. -->
+    <!-- Runs the tests of a module while the build continues. Otherwise, each module would wait for the tests of its imports. -->
     <profile>
       <id>background-tests</id>
       <activation>
