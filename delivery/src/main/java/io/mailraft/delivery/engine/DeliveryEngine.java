@@ -11,6 +11,7 @@ import io.mailraft.delivery.DeliverySettings;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.SuspensionCheck;
+import io.mailraft.delivery.Timers;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.AuthoritativeLookups;
@@ -74,6 +75,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -90,6 +92,7 @@ public final class DeliveryEngine implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeliveryEngine.class);
   private static final int LOOPS_MAX = 4;
   private static final Duration URGENT_TIME = Duration.ofSeconds(10);
+  private static final Duration TEST_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration SHUTDOWN_MAX = Duration.ofSeconds(2);
   private static final SmtpReply UNKNOWN_ZONE =
       SmtpReply.of(451, "4.3.5", "The zone is not known here");
@@ -97,6 +100,7 @@ public final class DeliveryEngine implements AutoCloseable {
   private static final SmtpReply STOPPING = SmtpReply.of(451, "4.3.2", "This node is stopping");
 
   private final DefaultSources sources;
+  private final SocketConnector connector;
   private final EngineResources resources;
   private final EventLoopGroup loops;
   private final ExecutorService background;
@@ -173,8 +177,9 @@ public final class DeliveryEngine implements AutoCloseable {
     this.nextHopRefusals = new NextHopRefusals(settings.clock());
     DomainCertificates domainCertificates = new DomainCertificates();
     DeliveryMetrics metrics = new DeliveryMetrics(registry);
-    this.resources =
-        new EngineResources(
+    Timers timers = new EventLoopTimers(loops);
+    this.connector =
+        new SocketConnector(
             new MxResolver(dns, stsPolicies::of, domainCertificates),
             new ConnectionAttempt.Context(
                 new HostAddressResolver(dns, sources, addresses),
@@ -187,6 +192,13 @@ public final class DeliveryEngine implements AutoCloseable {
                 proxies,
                 classifier,
                 tracer),
+            loops);
+    this.resources =
+        new EngineResources(
+            connector,
+            timers,
+            () -> ThreadLocalRandom.current().nextLong(),
+            sources,
             new SmtpTransaction.Context(
                 queue.contents(),
                 converter,
@@ -195,12 +207,11 @@ public final class DeliveryEngine implements AutoCloseable {
                 new LearnedLimits(),
                 settings.returnPaths()),
             new OutcomeRecorder(
-                outcomes, metrics, classifier, queue.refusals(), nextHops, nextHopRefusals),
+                outcomes, metrics, classifier, queue.refusals(), nextHops, nextHopRefusals, timers),
             metrics,
-            loops,
-            new SendPermitQueues(queue.permits(), loops),
-            new ConnectionLimits(loops, System::nanoTime),
-            new SourceHealthCache(),
+            new SendPermitQueues(queue.permits(), timers),
+            new ConnectionLimits(timers),
+            new SourceHealthCache(timers),
             new Reachability(queue.others(), dns),
             new LimitedDomainMemory(),
             queue.demand(),
@@ -308,7 +319,7 @@ public final class DeliveryEngine implements AutoCloseable {
    * Takes effect with the next call of {@link #zones}.
    */
   public void excludeSources(Set<String> addresses) {
-    resources.connectionContext().sources().exclude(addresses);
+    sources.exclude(addresses);
   }
 
   /**
@@ -321,7 +332,7 @@ public final class DeliveryEngine implements AutoCloseable {
 
   /** Finds the hosts of a domain in a zone, without their TLS policies. */
   public CompletableFuture<Route> route(ZoneConfig zone, String domain) {
-    return resources.mxResolver().find(zone, domain, false);
+    return connector.route(zone, domain, false);
   }
 
   /**
@@ -349,7 +360,7 @@ public final class DeliveryEngine implements AutoCloseable {
 
   /** Sets where the cluster accepts SMTP. MX records that lead there are mail loops. */
   public void clusterListeners(ClusterListeners listeners) {
-    resources.connectionContext().resolver().listeners(listeners);
+    connector.context().resolver().listeners(listeners);
   }
 
   /** Returns the event loops, for checks that they run. */
@@ -379,7 +390,10 @@ public final class DeliveryEngine implements AutoCloseable {
    */
   public void checkReachability() {
     ConnectionCheck.Tester tester =
-        (zone, host) -> Optional.ofNullable(zones.get(zone)).flatMap(known -> known.test(host));
+        (zone, host) ->
+            Optional.ofNullable(zones.get(zone))
+                .flatMap(known -> known.test(host))
+                .map(test -> connector.test(test, TEST_TIMEOUT));
     if (resources.reachability().check(tester, System.nanoTime())) {
       forgetFailures();
     }
@@ -395,19 +409,21 @@ public final class DeliveryEngine implements AutoCloseable {
         CompletableFuture.completedFuture(ConnectionCheck.Result.UNKNOWN);
     return (known == null
             ? untested
-            : resources
-                .mxResolver()
-                .find(known.assignment().config(), domain, true)
+            : connector
+                .route(known.assignment().config(), domain, true)
                 .thenCompose(route ->
                     route instanceof Route.ToSite site
-                        ? known.test(site).orElse(untested)
+                        ? known
+                            .test(site)
+                            .map(test -> connector.test(test, ConnectionAttempt.HANDSHAKE_PATIENCE))
+                            .orElse(untested)
                         : untested))
         .thenApply(result -> result == ConnectionCheck.Result.READY);
   }
 
   /** Forgets the failures of hosts, DNS, TLS and logins, so that waiting mail is tried at once. */
   public void forgetFailures() {
-    ConnectionAttempt.Context context = resources.connectionContext();
+    ConnectionAttempt.Context context = connector.context();
     dns.forgetFailures();
     context.failures().clear();
     context.tlsHistory().forgetFailures();

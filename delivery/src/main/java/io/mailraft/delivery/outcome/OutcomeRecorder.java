@@ -10,6 +10,7 @@ import io.mailraft.config.value.Durations;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
+import io.mailraft.delivery.Timers;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.RefusalCause;
 import io.mailraft.delivery.reply.RefusalListener;
@@ -51,6 +52,7 @@ public final class OutcomeRecorder {
   private final RefusalListener refusals;
   private final NextHopWatch nextHops;
   private final NextHopRefusals nextHopRefusals;
+  private final Timers timers;
 
   public OutcomeRecorder(
       OutcomeSink outcomes,
@@ -58,7 +60,9 @@ public final class OutcomeRecorder {
       ReplyClassifier classifier,
       RefusalListener refusals,
       NextHopWatch nextHops,
-      NextHopRefusals nextHopRefusals) {
+      NextHopRefusals nextHopRefusals,
+      Timers timers) {
+    this.timers = timers;
     this.nextHopRefusals = nextHopRefusals;
     this.nextHops = nextHops;
     this.outcomes = outcomes;
@@ -70,7 +74,8 @@ public final class OutcomeRecorder {
   /** Reports that the host accepted the message. */
   public void delivered(ActiveClaim activeClaim, SmtpReply reply, AttemptRoute route) {
     nextHops.onAccepted(activeClaim.claim());
-    nextHopRefusals.onAccepted(activeClaim.claim(), route.hostName(), activeClaim.elapsed());
+    nextHopRefusals.onAccepted(
+        activeClaim.claim(), route.hostName(), activeClaim.elapsed(timers.nanoTime()));
     countAttempt(activeClaim, Optional.empty());
     report(
         activeClaim,
@@ -80,7 +85,7 @@ public final class OutcomeRecorder {
             route.source(),
             route.host(),
             route.details(),
-            activeClaim.domainClaims().receiver));
+            activeClaim.destination().receiver()));
   }
 
   /**
@@ -163,7 +168,7 @@ public final class OutcomeRecorder {
             route.details(),
             category,
             addressUnknown,
-            activeClaim.domainClaims().receiver));
+            activeClaim.destination().receiver()));
   }
 
   /**
@@ -206,11 +211,11 @@ public final class OutcomeRecorder {
       ReplyCategory category,
       Optional<Duration> delayMax) {
     Claim claim = activeClaim.claim();
-    ReceiverSettings settings = activeClaim.domainClaims().settings;
+    ReceiverSettings settings = activeClaim.destination().settings();
     long ageMillis =
-        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - claim.message().bornNanos())
+        TimeUnit.NANOSECONDS.toMillis(timers.nanoTime() - claim.message().bornNanos())
             - claim.uncounted().toMillis();
-    Optional<Duration> timeLeft = claim.message().timeLeft(System.nanoTime());
+    Optional<Duration> timeLeft = claim.message().timeLeft(timers.nanoTime());
     boolean unreachable =
         !route.connected() && !route.host().isEmpty() && category != ReplyCategory.IP_BLOCKLISTED;
 
@@ -228,10 +233,10 @@ public final class OutcomeRecorder {
               route.host(),
               route.details(),
               category,
-              activeClaim.domainClaims().receiver));
+              activeClaim.destination().receiver()));
     } else {
       Optional<String> nextZone =
-          claim.mayChangeZone() ? activeClaim.domainClaims().nextZone : Optional.empty();
+          claim.mayChangeZone() ? activeClaim.destination().nextZone() : Optional.empty();
       Duration delay =
           nextZone.isPresent()
               ? Duration.ZERO
@@ -262,7 +267,7 @@ public final class OutcomeRecorder {
               route.details(),
               category,
               nextZone,
-              activeClaim.domainClaims().receiver));
+              activeClaim.destination().receiver()));
     }
   }
 
@@ -287,8 +292,8 @@ public final class OutcomeRecorder {
 
   private static Optional<AutomationRule> unreachableRule(ActiveClaim activeClaim) {
     return activeClaim
-        .domainClaims()
-        .settings
+        .destination()
+        .settings()
         .get(ReceiverKey.AUTOMATION)
         .rule(Outage.UNREACHABLE, activeClaim.claim().zone());
   }
@@ -299,7 +304,7 @@ public final class OutcomeRecorder {
    * @param failure why no host was reached; empty if one was
    */
   private void countAttempt(ActiveClaim activeClaim, Optional<String> failure) {
-    Optional<String> site = activeClaim.domainClaims().watchedSite;
+    Optional<String> site = activeClaim.destination().watchedSite();
     if (site.isPresent() && !activeClaim.claim().isProbe()) {
       unreachableRule(activeClaim)
           .ifPresent(
@@ -387,7 +392,7 @@ public final class OutcomeRecorder {
       LOG.error("BUG: duplicate outcome claim={} outcome={}", activeClaim.claim(), outcome);
       return;
     }
-    Duration took = activeClaim.elapsed();
+    Duration took = activeClaim.elapsed(timers.nanoTime());
     try {
       outcomes.report(outcome, took);
     } catch (RuntimeException e) {

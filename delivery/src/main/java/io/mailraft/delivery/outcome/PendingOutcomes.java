@@ -1,6 +1,5 @@
 package io.mailraft.delivery.outcome;
 
-import com.google.errorprone.annotations.MustBeClosed;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.mail.smtp.SmtpReply;
@@ -9,12 +8,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Results of claims, collected under a zone's lock and reported without it. */
-public final class PendingOutcomes implements AutoCloseable {
+public final class PendingOutcomes {
   private final OutcomeRecorder recorder;
   private final List<Consumer<OutcomeRecorder>> results = new ArrayList<>(0);
 
-  /** Creates an empty collection. The compiler checks that the caller closes it. */
-  @MustBeClosed
   public PendingOutcomes(OutcomeRecorder recorder) {
     this.recorder = recorder;
   }
@@ -59,9 +56,13 @@ public final class PendingOutcomes implements AutoCloseable {
     claims.forEach(claim -> results.add(to -> to.deferred(claim, reply, route)));
   }
 
+  /** Adds a task that must not run under the lock. */
+  public void then(Runnable task) {
+    results.add(_ -> task.run());
+  }
+
   /** Reports all results. */
-  @Override
-  public void close() {
+  public void report() {
     results.forEach(result -> result.accept(recorder));
   }
 }

@@ -2,7 +2,7 @@ package io.mailraft.delivery.reach;
 
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
-import io.mailraft.delivery.smtp.SmtpConnection;
+import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.channel.EventLoop;
 import java.net.InetAddress;
@@ -64,7 +64,7 @@ public final class TestConnection implements ConnectionAttempt.Listener {
   }
 
   @Override
-  public void onConnected(SmtpConnection connection) {
+  public void onConnected(HostConnection connection) {
     connection.leave();
     result.complete(ConnectionCheck.Result.READY);
   }
@@ -76,7 +76,7 @@ public final class TestConnection implements ConnectionAttempt.Listener {
 
   @Override
   public void onFailed(ConnectionAttempt.Failure failure, SmtpReply reply, String host) {
-    if (attempt.localAddress().isPresent() && failure != ConnectionAttempt.Failure.PROXY) {
+    if (attempt.connectedFrom().isPresent() && failure != ConnectionAttempt.Failure.PROXY) {
       result.complete(ConnectionCheck.Result.CONNECTED);
     } else if (NoAnswer.isReason(reply) && !NoAnswer.isOfDns(reply)) {
       result.complete(ConnectionCheck.Result.FAILED);

@@ -21,10 +21,10 @@ public final class Source {
   private final Optional<InetAddress> publicAddress;
   private final Optional<SourceProxy> proxy;
   private volatile String helo;
+  private final long hash;
   private int weight;
-
-  /** Whether the zone's assignment no longer contains the source. */
-  public boolean retired;
+  private boolean warmsUp;
+  private boolean retired;
 
   private Source(
       Optional<InetAddress> address,
@@ -36,6 +36,7 @@ public final class Source {
       int weight) {
     this.address = address;
     this.text = text;
+    this.hash = SourcePool.hash(text);
     this.inPool = inPool;
     this.publicAddress = publicAddress;
     this.proxy = proxy;
@@ -54,21 +55,42 @@ public final class Source {
 
   /** Creates a source of a pool. */
   static Source of(PoolSource source, String nodeHelo) {
-    return new Source(
-        source.address(),
-        source.id(),
-        true,
-        source.publicAddress(),
-        source.proxy(),
-        source.name().orElse(nodeHelo),
-        source.weight());
+    Source created =
+        new Source(
+            source.address(),
+            source.id(),
+            true,
+            source.publicAddress(),
+            source.proxy(),
+            source.name().orElse(nodeHelo),
+            source.weight());
+    created.warmsUp = source.warmUp().isPresent();
+    return created;
   }
 
-  /** Updates the HELO name and the weight. */
-  void updateWarmUp(Source fresh) {
+  /** Updates the HELO name, the weight and the warm-up. */
+  void update(Source fresh) {
     helo = fresh.helo;
     weight = fresh.weight;
-    retired = false;
+    warmsUp = fresh.warmsUp;
+  }
+
+  void retire() {
+    retired = true;
+  }
+
+  /** Returns whether the zone's assignment no longer contains the source. */
+  public boolean isRetired() {
+    return retired;
+  }
+
+  public boolean warmsUp() {
+    return warmsUp;
+  }
+
+  /** Returns the hash of {@link #text}. */
+  long hash() {
+    return hash;
   }
 
   /** Returns the proxy that owns the address; empty if this node owns it. */

@@ -4,7 +4,6 @@ import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.SourceProxy;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.ZoneAssignment;
-import io.mailraft.runtime.flow.WeightedShares;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -12,7 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Sources of one zone on this node, with their weights. Guarded by the zone's lock. */
 public final class SourcePool {
@@ -20,10 +22,10 @@ public final class SourcePool {
   private final DefaultSources defaults;
   private DefaultSources.Addresses ownAddresses;
   private List<Source> sources = List.of();
-  private List<Source> elsewhere = List.of();
-  private Map<Source, Double> weights = Map.of();
-  private WeightedShares<Source> shares = new WeightedShares<>();
-  private boolean ipv6First;
+  private Map<String, Source> byText = Map.of();
+  private Map<String, Source> elsewhere = Map.of();
+  private List<SequencedMap<Source, Double>> weights = List.of();
+  private List<SourceRotation> rotations = List.of();
 
   /**
    * @param defaults the node's own addresses, for a zone without a pool
@@ -49,7 +51,7 @@ public final class SourcePool {
       sources.stream()
           .filter(Source::own)
           .forEach(source -> {
-            source.retired = true;
+            source.retire();
             known.remove(key(source));
           });
       ownAddresses = own;
@@ -60,25 +62,33 @@ public final class SourcePool {
       if (source == null) {
         source = wanted;
       } else {
-        source.updateWarmUp(wanted);
+        source.update(wanted);
       }
       next.add(source);
     }
-    known.values().forEach(source -> source.retired = true);
+    known.values().forEach(Source::retire);
     sources = List.copyOf(next);
-    Map<Source, Double> fresh = new LinkedHashMap<>();
-    sources.forEach(source ->
-        fresh.put(source, (double) source.weight() / plan.owners().getOrDefault(source.text(), 1)));
+    byText = byText(sources.stream());
+    SequencedMap<Source, Double> first = new LinkedHashMap<>();
+    SequencedMap<Source, Double> second = new LinkedHashMap<>();
+    for (Source source : sources) {
+      (pool.ipv6() == ZonePool.Ipv6.PREFER && source.ipv4Only() ? second : first)
+          .put(source, (double) source.weight() / plan.owners().getOrDefault(source.text(), 1));
+    }
+    var fresh = Stream.of(first, second).filter(some -> !some.isEmpty()).toList();
     if (!fresh.equals(weights)) {
       weights = fresh;
-      shares = new WeightedShares<>();
+      rotations = fresh.stream().map(SourceRotation::new).toList();
     }
     elsewhere =
-        plan.elsewhere().stream()
-            .map(source -> Source.of(source, nodeHelo))
-            .filter(source -> !source.ipv6Only() || pool.ipv6() != ZonePool.Ipv6.NEVER)
-            .toList();
-    ipv6First = pool.ipv6() == ZonePool.Ipv6.PREFER;
+        byText(
+            plan.elsewhere().stream()
+                .map(source -> Source.of(source, nodeHelo))
+                .filter(source -> !source.ipv6Only() || pool.ipv6() != ZonePool.Ipv6.NEVER));
+  }
+
+  private static Map<String, Source> byText(Stream<Source> some) {
+    return some.collect(Collectors.toMap(Source::text, source -> source, (one, _) -> one));
   }
 
   private List<Source> wanted(ZoneAssignment plan, ZonePool pool) {
@@ -108,48 +118,45 @@ public final class SourcePool {
 
   /** Returns the source with an address, or with the name of this node. */
   public Optional<Source> named(String text) {
-    return sources.stream().filter(source -> source.text().equals(text)).findFirst();
+    return Optional.ofNullable(byText.get(text));
   }
 
   /**
-   * Returns the weights of the usable sources. If the zone prefers IPv6, these are IPv4 sources
-   * only if no other one is usable.
+   * Returns the turns of the sources. If the zone prefers IPv6, the IPv4 sources are in a second
+   * rotation, for receivers at which the first has no usable source.
    */
-  public Map<Source, Double> weights(Predicate<Source> usable) {
-    Map<Source, Double> some = new LinkedHashMap<>(weights);
-    some.keySet().removeIf(usable.negate());
-    if (ipv6First && !some.keySet().stream().allMatch(Source::ipv4Only)) {
-      some.keySet().removeIf(Source::ipv4Only);
-    }
-    return some;
-  }
-
-  /** Returns the record of the messages of each source since the weights last changed. */
-  public WeightedShares<Source> shares() {
-    return shares;
+  public List<SourceRotation> rotations() {
+    return rotations;
   }
 
   /**
-   * Returns the sources in the order of preference for a key, by weighted rendezvous hashing. If a
-   * source is added or removed, only its own keys move.
+   * Returns the usable source that a key prefers, by weighted rendezvous hashing. If a source is
+   * added or removed, only its own keys move.
    */
-  public List<Source> ranked(String key) {
-    return ranked(sources, key);
+  public Optional<Source> preferred(String key, Predicate<Source> usable) {
+    long hash = hash(key);
+    return best(sources.stream(), hash)
+        .filter(usable)
+        .or(() ->
+            sources.stream()
+                .map(source -> Map.entry(-score(source, hash), source))
+                .sorted(Map.Entry.comparingByKey())
+                .map(Map.Entry::getValue)
+                .filter(usable)
+                .findFirst());
   }
 
   /** Returns the source of another node that a key prefers to all sources of this node. */
   public Optional<Source> preferredElsewhere(String key) {
-    if (elsewhere.isEmpty()) {
-      return Optional.empty();
-    }
-    List<Source> all = new ArrayList<>(sources);
-    all.addAll(elsewhere);
-    return Optional.of(ranked(all, key).getFirst()).filter(elsewhere::contains);
+    return elsewhere.isEmpty()
+        ? Optional.empty()
+        : best(Stream.concat(sources.stream(), elsewhere.values().stream()), hash(key))
+            .filter(source -> source.equals(elsewhere.get(source.text())));
   }
 
   /** Returns the source of another node with an address or the name of that node. */
   public Optional<Source> namedElsewhere(String text) {
-    return elsewhere.stream().filter(source -> source.text().equals(text)).findFirst();
+    return Optional.ofNullable(elsewhere.get(text));
   }
 
   /** Returns whether other nodes own sources of the pool. */
@@ -157,24 +164,19 @@ public final class SourcePool {
     return !elsewhere.isEmpty();
   }
 
-  private static List<Source> ranked(List<Source> some, String key) {
-    record Scored(Source source, double score) {}
-    return some.stream()
-        .map(source -> new Scored(source, score(source, key)))
-        .sorted(Comparator.comparingDouble(Scored::score).reversed())
-        .map(Scored::source)
-        .toList();
+  private static Optional<Source> best(Stream<Source> some, long key) {
+    return some.max(Comparator.comparingDouble(source -> score(source, key)));
   }
 
-  private static double score(Source source, String key) {
-    long hash = mix(hash(source.text()) ^ Long.rotateLeft(hash(key), 32));
+  private static double score(Source source, long key) {
+    long hash = mix(source.hash() ^ Long.rotateLeft(key, 32));
     // 53 random bits as a number between 0 and 1, both excluded.
     double unit = ((hash >>> 11) + 0.5) * 0x1.0p-53;
     return source.weight() / -Math.log(unit);
   }
 
   /** Returns the FNV-1a hash, 64 bits. It must be equal on every node and in every version. */
-  private static long hash(String text) {
+  static long hash(String text) {
     long hash = 0xcbf29ce484222325L;
     for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
       hash = (hash ^ (b & 0xff)) * 0x100000001b3L;

@@ -1,18 +1,17 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.delivery.schedule.PooledConnection.State;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.Turns;
 import io.mailraft.delivery.smtp.SmtpConnection;
 import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.memory.HeapShare;
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Distribution of a zone's connections over its sites. Guarded by the zone's lock.
@@ -27,37 +26,33 @@ final class ConnectionScheduler {
   private static final int TURN_TRANSACTIONS = 20;
   private static final int SITES_CHECKED_MAX = 8;
   private static final int STARVING_CHECKED_MAX = 100;
-  private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** Next action for the zone's connections. */
-  sealed interface Step {
-
-    /** Opens a connection, which is already counted. */
-    record Open(SiteSource siteSource, ConnectionCharge charge, boolean alone) implements Step {}
-
-    /** Closes an idle connection. */
-    record Evict(PooledConnection pooled) implements Step {}
-
-    /** Does nothing. */
-    record Wait() implements Step {}
-  }
-
-  private static final Step WAIT = new Step.Wait();
-
+  private final ZoneEvents events;
+  private final ZonePlan plan;
   private final SiteRegistry sites;
+  private final SiteSources sources;
+  private final SourceBalancer balancer;
   private final ConnectionLimits limits;
   private final FairQueue<Site> queue = new FairQueue<>();
   private final UntestedSiteLimiter untested = new UntestedSiteLimiter();
   private final StalledConnections stalled = new StalledConnections();
-  private final Set<PooledConnection> idle = new LinkedHashSet<>();
+  private final Set<PooledConnection> all = new LinkedHashSet<>();
+  private final SequencedSet<PooledConnection> idle = new LinkedHashSet<>();
+  private final ConnectionCounts counts = new ConnectionCounts();
   private int connectionsMax;
-  private int connections;
-  private int leaving;
 
-  ConnectionScheduler(SiteRegistry sites, ConnectionLimits limits, int connectionsMax) {
+  ConnectionScheduler(
+      ZoneEvents events,
+      ZonePlan plan,
+      SiteRegistry sites,
+      SiteSources sources,
+      ConnectionLimits limits) {
+    this.events = events;
+    this.plan = plan;
     this.sites = sites;
+    this.sources = sources;
+    this.balancer = new SourceBalancer(events, plan, sources);
     this.limits = limits;
-    this.connectionsMax = connectionsMax;
     HeapShare.OUTBOUND_CONNECTIONS.observe(this, own -> own.inUse() * SmtpConnection.HEAP_BYTES);
   }
 
@@ -70,12 +65,25 @@ final class ConnectionScheduler {
   }
 
   int connections() {
-    return connections;
+    return counts.all();
+  }
+
+  /** Returns a copy of the list of connections. */
+  List<PooledConnection> all() {
+    return List.copyOf(all);
+  }
+
+  SourceBalancer balancer() {
+    return balancer;
+  }
+
+  private int closing() {
+    return counts.of(State.CLOSING);
   }
 
   /** Returns the number of connections that count towards the zone's limit. */
   int inUse() {
-    return connections - stalled.count();
+    return counts.all() - stalled.count();
   }
 
   /** Returns the connections whose hosts do not answer the final dot. */
@@ -85,7 +93,7 @@ final class ConnectionScheduler {
 
   /** Returns whether more connections are in use than the zone may have. */
   boolean over() {
-    return inUse() - leaving > connectionsMax;
+    return inUse() - closing() > connectionsMax;
   }
 
   /** Returns whether all of the zone's connections are in use. */
@@ -93,17 +101,13 @@ final class ConnectionScheduler {
     return inUse() >= connectionsMax;
   }
 
-  /**
-   * Adds a site to the queue if it may need a connection. Must be called after every change of the
-   * site.
-   */
-  void update(Site site) {
-    if (!site.hasWaiting()) {
-      sites.leavePermitQueues(site);
-    } else if (!site.dissolved) {
-      site.queued = true;
-      join(untested.waiting().contains(site) ? untested.waiting() : queue, site);
-    }
+  /** Adds a site with waiting claims to the queue. */
+  void join(Site site) {
+    join(untested.waiting().contains(site) ? untested.waiting() : queue, site);
+  }
+
+  boolean isQueued(Site site) {
+    return queue.contains(site) || untested.waiting().contains(site);
   }
 
   private static boolean goesBefore(Site waiting, Site connected) {
@@ -125,53 +129,53 @@ final class ConnectionScheduler {
    */
   void removeIfEmpty(Site site) {
     if (!site.hasWaiting()) {
-      if (site.queued) {
-        site.queued = false;
-        queue.remove(site);
-        untested.waiting().remove(site);
-      }
-      sites.leavePermitQueues(site);
-      if (site.connections() == 0 && site.domainClaims().isEmpty()) {
+      queue.remove(site);
+      untested.waiting().remove(site);
+      sources.leaveQueues(site);
+      if (site.counts().all() == 0 && site.domainClaims().isEmpty()) {
         sites.forget(site);
       }
     }
   }
 
-  /** Returns the next action. A site that needs no connection is removed from the queue. */
-  Step next(long nowNanos) {
-    while (!queue.isEmpty() || untestedNext()) {
-      if (full() && (idle.isEmpty() || leaving >= leavingMax())) {
-        return WAIT;
-      }
+  /**
+   * Returns the next connection to open, which is already counted. Closes idle connections to make
+   * room. A site that has all connections that it can use, or waits for something else, leaves the
+   * queue.
+   */
+  Optional<PooledConnection> next() {
+    while ((!queue.isEmpty() || untested.next(connectionsMax).isPresent())
+        && !(full() && (idle.isEmpty() || closing() >= closingMax()))) {
       Site site = poll();
-      Optional<SiteSource> siteSource =
-          sites.choose(site, connectionsMax(site), mayOpenAhead(), nowNanos);
+      Optional<SiteSource> siteSource = balancer.choose(site, connectionsMax(site), mayOpenAhead());
       if (siteSource.isEmpty()) {
-        // The site has all connections that it can use, or waits for something else.
-        site.queued = false;
-      } else if (!isTested(site, nowNanos) && !untested.hasRoom(site, connectionsMax)) {
+        continue;
+      }
+      boolean isTested = isTested(site);
+      if (!isTested && !untested.hasRoom(site, connectionsMax)) {
         join(untested.waiting(), site);
       } else if (full()) {
         putFirst(site);
-        return evict(idle.iterator().next());
-      } else if (site.connections() >= connectionsMax(site)) {
-        // The site returns to the queue when the connection that leaves is closed.
-        site.queued = false;
-        if (site.leaving == 0) {
-          return evict(idleOf(site));
-        }
-      } else {
+        closeIdle(List.of(idle.getFirst()));
+      } else if (site.counts().all() < connectionsMax(site)) {
         join(queue, site);
-        Optional<ConnectionCharge> charge = sites.acquire(siteSource.get(), nowNanos);
+        Optional<ConnectionCharge> charge = sources.acquire(siteSource.get());
         if (charge.isPresent()) {
-          if (!isTested(site, nowNanos)) {
-            untested.add(charge.get(), site, nowNanos);
+          if (!isTested) {
+            untested.add(charge.get(), site, events.now());
           }
-          return open(site, siteSource.get(), charge.get());
+          var pooled =
+              new PooledConnection(siteSource.get(), counts, charge.get(), plan.protection(site));
+          all.add(pooled);
+          siteSource.get().onState(pooled, events.now());
+          return Optional.of(pooled);
         }
+      } else if (site.counts().of(State.CLOSING) == 0) {
+        // The site returns to the queue when this connection is closed.
+        closeIdle(site.sources().stream().flatMap(one -> one.idle().stream()).limit(1).toList());
       }
     }
-    return WAIT;
+    return Optional.empty();
   }
 
   private Site poll() {
@@ -183,14 +187,10 @@ final class ConnectionScheduler {
     return next.isPresent() ? untested.waiting().poll() : queue.poll();
   }
 
-  private boolean untestedNext() {
-    return untested.next(connectionsMax).isPresent();
-  }
-
-  private static boolean isTested(Site site, long nowNanos) {
+  private boolean isTested(Site site) {
     return site.route().fixed()
-        || site.siteSources().values().stream()
-            .anyMatch(siteSource -> siteSource.health().isTested(nowNanos));
+        || site.sources().stream()
+            .anyMatch(siteSource -> siteSource.health().isTested(events.now()));
   }
 
   /** Returns the share of sites that have not completed a transaction lately. */
@@ -204,14 +204,14 @@ final class ConnectionScheduler {
   }
 
   /** Returns whether a site without a connection waits for one. */
-  boolean isStarved(long nowNanos) {
-    return !untested.waiting().isEmpty() || (full() && anyStarves(nowNanos));
+  boolean isStarved() {
+    return !untested.waiting().isEmpty() || (full() && anyStarves());
   }
 
-  private boolean anyStarves(long nowNanos) {
+  private boolean anyStarves() {
     for (int i = Math.min(STARVING_CHECKED_MAX, queue.size()); i > 0; i--) {
       Site site = queue.poll();
-      if (site.connections() == 0 && wantsMore(site, nowNanos)) {
+      if (site.counts().all() == 0 && wantsMore(site)) {
         putFirst(site);
         return true;
       }
@@ -240,36 +240,13 @@ final class ConnectionScheduler {
    * Returns how many idle connections may close at a time: one for each waiting site, at most a
    * quarter of all.
    */
-  private int leavingMax() {
+  private int closingMax() {
     return Math.min(queue.size() + untested.waiting().size(), Math.max(1, connectionsMax / 4));
   }
 
-  private Step evict(PooledConnection pooled) {
-    endIdle(pooled);
-    beginClose(pooled);
-    return new Step.Evict(pooled);
-  }
-
-  private static PooledConnection idleOf(Site site) {
-    return site.siteSources().values().stream()
-        .filter(siteSource -> !siteSource.idle().isEmpty())
-        .findFirst()
-        .orElseThrow()
-        .idle()
-        .getFirst();
-  }
-
-  private Step open(Site site, SiteSource siteSource, ConnectionCharge charge) {
-    boolean alone = siteSource.connections() == 0;
-    connections++;
-    siteSource.opening++;
-    site.opening++;
-    return new Step.Open(siteSource, charge, alone);
-  }
-
   /** Returns whether the site would get another connection if the zone had one. */
-  boolean wantsMore(Site site, long nowNanos) {
-    return sites.wantsMore(site, connectionsMax(site), nowNanos);
+  boolean wantsMore(Site site) {
+    return balancer.wantsMore(site, connectionsMax(site));
   }
 
   /**
@@ -282,144 +259,60 @@ final class ConnectionScheduler {
       return connectionsMax;
     }
     int share = Math.max(1, connectionsMax - connectionsMax / 4);
-    return stalled.areMany(connectionsMax) && site.connections() > site.completed
-        ? Math.min(share, site.connections())
+    return stalled.areMany(connectionsMax) && site.counts().all() > site.counts().completed()
+        ? Math.min(share, site.counts().all())
         : share;
   }
 
-  /** Called when a connection has been opened. */
-  void connected(SiteSource siteSource, boolean encrypted) {
-    siteSource.opening--;
-    siteSource.connected++;
-    siteSource.site().opening--;
-    siteSource.site().connected++;
-    siteSource.site().encrypted += encrypted ? 1 : 0;
-    siteSource.site().misses = 0;
-    siteSource.site().hold = Optional.empty();
-  }
-
-  /** Called when a connection attempt has ended without a connection. */
-  void onConnectFailed(SiteSource siteSource, ConnectionCharge charge) {
-    connections--;
-    siteSource.opening--;
-    siteSource.site().opening--;
-
-    untested.remove(charge);
-    sites.release(siteSource, charge);
-  }
-
-  /**
-   * Delays further connections from this source, because some work although the last attempt
-   * failed.
-   */
-  void hold(SiteSource siteSource, long nowNanos) {
-    siteSource.holdUntilNanos = nowNanos + HOLD_NANOS;
-  }
-
-  /** Called when a connection becomes idle. */
-  void markIdle(PooledConnection pooled) {
-    idle.add(pooled);
-    untested.remove(pooled.charge());
-    pooled.siteSource().idle().addLast(pooled);
-    if (!pooled.charge().caps().isEmpty()) {
-      limits.idle(pooled.charge().caps(), pooled);
+  /** Changes the state of a connection. Events that arrive after its end change nothing. */
+  void enter(PooledConnection pooled, State next) {
+    // A connection that closes gives its site nothing to do, unless it was about to take mail.
+    if (next != State.WAKING && (next != State.CLOSING || pooled.state() != State.IDLE)) {
+      events.changed(pooled.site());
     }
-  }
-
-  /** Returns whether a connection is idle. */
-  boolean isIdle(PooledConnection pooled) {
-    return idle.contains(pooled);
-  }
-
-  /** Selects an idle connection for a waiting message. It counts until {@link #onReady}. */
-  void activate(PooledConnection pooled) {
-    endIdle(pooled);
-    setActivated(pooled, true);
-  }
-
-  /** Called when a connection looks for its next message. */
-  void onReady(PooledConnection pooled) {
-    setActivated(pooled, false);
-  }
-
-  private static void setActivated(PooledConnection pooled, boolean activated) {
-    if (pooled.activated != activated) {
-      pooled.activated = activated;
-      pooled.site().activated += activated ? 1 : -1;
-      pooled.siteSource().activated += activated ? 1 : -1;
+    if (pooled.state() == next || pooled.state() == State.CLOSED) {
+      return;
     }
-  }
-
-  private void endIdle(PooledConnection pooled) {
     if (idle.remove(pooled)) {
-      pooled.siteSource().idle().remove(pooled);
-      if (!pooled.charge().caps().isEmpty()) {
-        limits.busy(pooled.charge().caps(), pooled);
+      limits.busy(pooled.charge().caps(), pooled);
+    }
+    pooled.enter(next);
+    pooled.siteSource().onState(pooled, events.now());
+    if (next == State.IDLE) {
+      idle.add(pooled);
+      untested.remove(pooled.charge());
+      limits.idle(pooled.charge().caps(), pooled);
+    } else if (next == State.CLOSED) {
+      all.remove(pooled);
+      onCompleted(pooled);
+      sources.keepOnly(pooled, List.of());
+    }
+  }
+
+  /** Called when a connection no longer waits for its host. */
+  void onCompleted(PooledConnection pooled) {
+    untested.remove(pooled.charge());
+    stalled.remove(pooled);
+  }
+
+  /** Closes those of the connections that are idle. */
+  void closeIdle(List<PooledConnection> some) {
+    for (PooledConnection pooled : some) {
+      if (pooled.state() == State.IDLE) {
+        enter(pooled, State.CLOSING);
+        pooled.connection().execute(pooled.connection()::leave);
       }
     }
   }
 
-  void beginClose(PooledConnection pooled) {
-    if (!pooled.leaving) {
-      pooled.leaving = true;
-      pooled.site().leaving++;
-      leaving++;
-    }
+  /** Closes the idle connections above the zone's limit, the oldest first. */
+  void closeIdleAboveLimit() {
+    closeIdle(idle.stream().limit(Math.max(0, inUse() - closing() - connectionsMax)).toList());
   }
 
-  /** Marks idle connections as closing and returns them. The caller closes them. */
-  List<PooledConnection> removeIdle(Iterable<PooledConnection> some) {
-    List<PooledConnection> all = new ArrayList<>();
-    some.forEach(all::add);
-    for (PooledConnection pooled : all) {
-      endIdle(pooled);
-      beginClose(pooled);
-    }
-    return all;
-  }
-
-  /** Returns all idle connections. */
-  Iterable<PooledConnection> idle() {
-    return idle;
-  }
-
-  /** Returns the idle connections above the zone's limit, the oldest first. */
-  List<PooledConnection> idleAboveLimit() {
-    List<PooledConnection> some = new ArrayList<>();
-    Iterator<PooledConnection> oldest = idle.iterator();
-    int most = inUse() - leaving - connectionsMax;
-    while (some.size() < most && oldest.hasNext()) {
-      some.add(oldest.next());
-    }
-    return some;
-  }
-
-  /** Called when the socket of a connection is closed. */
-  void onClosed(PooledConnection pooled) {
-    SiteSource siteSource = pooled.siteSource();
-    Site site = siteSource.site();
-    pooled.gone = true;
-    endIdle(pooled);
-    setActivated(pooled, false);
-    connections--;
-    siteSource.connected--;
-    site.connected--;
-    site.encrypted -= pooled.connection().encrypted() ? 1 : 0;
-    if (pooled.proven) {
-      site.proven--;
-    }
-    if (pooled.completed) {
-      site.completed--;
-    }
-    if (pooled.leaving) {
-      site.leaving--;
-      leaving--;
-    }
-
-    untested.remove(pooled.charge());
-    stalled.remove(pooled);
-    sites.release(siteSource, pooled.charge());
-    removeIfEmpty(site);
+  /** Returns whether another site or source waits for a limit under which a connection counts. */
+  boolean isWantedElsewhere(PooledConnection pooled) {
+    return limits.wanted(pooled.charge().caps(), pooled.siteSource());
   }
 
   /**
@@ -428,33 +321,29 @@ final class ConnectionScheduler {
    * a higher priority or this connection has had its turn. If other sites wait for a connection
    * limit of the throttles, the connection closes after its turn.
    */
-  boolean shouldYield(PooledConnection pooled, long nowNanos) {
-    boolean hadTurn = pooled.transactions >= TURN_TRANSACTIONS;
-    if (!pooled.charge().caps().isEmpty()
-        && (limits.excess(pooled.charge().caps()) > 0
-            || (hadTurn && limits.wanted(pooled.charge().caps(), pooled.siteSource())))) {
+  boolean shouldYield(PooledConnection pooled) {
+    boolean hadTurn = pooled.transactions() >= TURN_TRANSACTIONS;
+    if (limits.excess(pooled.charge().caps()) > 0 || (hadTurn && isWantedElsewhere(pooled))) {
       return true;
     }
-    if (!full() || leaving > 0 || queue.isEmpty()) {
+    if (!full() || closing() > 0 || queue.isEmpty()) {
       return false;
     }
     Site site = pooled.site();
     for (int i = Math.min(SITES_CHECKED_MAX, queue.size()); i > 0; i--) {
       Site other = queue.poll();
       boolean wants =
-          other != site && sites.choose(other, connectionsMax(other), false, nowNanos).isPresent();
+          other != site && balancer.choose(other, connectionsMax(other), false).isPresent();
       boolean gets =
           wants
-              && (site.connections() > other.connections() + 1
-                  || (other.connections() == 0 && (hadTurn || goesBefore(other, site))));
+              && (site.counts().all() > other.counts().all() + 1
+                  || (other.counts().all() == 0 && (hadTurn || goesBefore(other, site))));
       if (gets) {
         putFirst(other);
         return true;
       }
       if (wants || other == site) {
         join(queue, other);
-      } else {
-        other.queued = false;
       }
     }
     return false;

@@ -1,16 +1,18 @@
 package io.mailraft.delivery.schedule;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.ClaimDemandListener;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
+import io.mailraft.delivery.schedule.claim.DomainLimit;
 import io.mailraft.delivery.schedule.claim.LimitedDomainMemory;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.runtime.flow.Sender;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,9 +52,7 @@ final class DomainClaimLimiter {
   /** Time between two reviews of a site with waiting claims. */
   static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(4);
   private static final int RELAPSES_MAX = 4;
-  private static final long RELAPSE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /**
    * Time after which a limit of 0 is removed for a test. The domain may have another site by then.
@@ -87,15 +87,30 @@ final class DomainClaimLimiter {
 
   private static final int SWEEP_MIN = 1024;
 
+  /** What the limiter remembers of a site. */
+  static final class History {
+    /** Last time at which a cause of its own held the site back. */
+    private Optional<Long> heldBackNanos = Optional.empty();
+
+    /** Last update of the limits of its domains. */
+    private Optional<Long> updatedNanos = Optional.empty();
+
+    /** Consecutive reviews without a change. */
+    private int quietReviews;
+  }
+
   private final String zone;
   private final ClaimDemandListener demand;
   private final ReceiverSettings receivers;
   private final LimitedDomainMemory memory;
   private final Map<String, DomainClaims> claimsByDomain = new HashMap<>();
+
+  /** Claims of the domains that are limited because their route lookups are slow. */
+  private final Multiset<DomainClaims> slowLookups = HashMultiset.create();
+
   private int sweepAt = SWEEP_MIN;
   private Optional<Integer> wanted = Optional.empty();
   private int limited;
-  private int slowLookupClaims;
   private long changes;
 
   /**
@@ -150,15 +165,15 @@ final class DomainClaimLimiter {
     if (claimsByDomain.size() >= sweepAt) {
       claimsByDomain
           .values()
-          .removeIf(domainClaims -> domainClaims.held() == 0 && domainClaims.limit.isEmpty());
+          .removeIf(domainClaims -> domainClaims.held() == 0 && !domainClaims.limit().isSet());
       sweepAt = Math.max(SWEEP_MIN, 2 * claimsByDomain.size());
     }
   }
 
   /** Removes the limits of all domains. */
-  void freeAll() {
+  void freeAll(long nowNanos) {
     for (DomainClaims domainClaims : claimsByDomain.values()) {
-      free(domainClaims, System.nanoTime());
+      free(domainClaims, nowNanos);
     }
   }
 
@@ -170,17 +185,16 @@ final class DomainClaimLimiter {
   /** Removes the limits of a site's domains whose limit is 0. */
   void freeZeroLimits(Site site, long nowNanos) {
     for (DomainClaims domainClaims : site.domainClaims()) {
-      if (domainClaims.limit.filter(limit -> limit == 0).isPresent()) {
+      if (domainClaims.limit().isZero()) {
         free(domainClaims, nowNanos);
       }
     }
   }
 
   private void free(DomainClaims domainClaims, long nowNanos) {
-    if (domainClaims.limit.isPresent()) {
-      forgetSlowLookup(domainClaims);
-      domainClaims.limit = Optional.empty();
-      domainClaims.freedNanos = Optional.of(nowNanos);
+    if (domainClaims.limit().isSet()) {
+      slowLookups.setCount(domainClaims, 0);
+      domainClaims.limit().remove(nowNanos);
       memory.release(domainClaims);
       limited--;
       changes++;
@@ -193,31 +207,25 @@ final class DomainClaimLimiter {
    * nothing if the domain is limited already, or if too many claims wait for slow lookups.
    */
   void onSlowLookup(DomainClaims domainClaims, long nowNanos) {
-    if (domainClaims.limit.isEmpty() && slowLookupClaims < SLOW_LOOKUP_CLAIMS_MAX) {
+    if (!domainClaims.limit().isSet() && slowLookups.size() < SLOW_LOOKUP_CLAIMS_MAX) {
       int claims = domainClaims.held();
       limit(domainClaims, claims, false, false, nowNanos);
-      if (domainClaims.limit.isPresent()) {
-        domainClaims.slowLookupClaims = claims;
-        slowLookupClaims += claims;
+      if (domainClaims.limit().isSet()) {
+        slowLookups.setCount(domainClaims, claims);
       }
     }
   }
 
   /** Removes the limit of a domain if its slow route lookup was the reason. */
   void onLookupEnded(DomainClaims domainClaims, long nowNanos) {
-    if (domainClaims.slowLookupClaims > 0) {
+    if (slowLookups.contains(domainClaims)) {
       free(domainClaims, nowNanos);
     }
   }
 
   /** Returns the number of claims that do not count because their route lookups are slow. */
   int slowLookupClaims() {
-    return slowLookupClaims;
-  }
-
-  private void forgetSlowLookup(DomainClaims domainClaims) {
-    slowLookupClaims -= domainClaims.slowLookupClaims;
-    domainClaims.slowLookupClaims = 0;
+    return slowLookups.size();
   }
 
   /**
@@ -237,10 +245,10 @@ final class DomainClaimLimiter {
    */
   List<ActiveClaim> arrived(Site site, List<ActiveClaim> newClaims, long nowNanos) {
     List<ActiveClaim> surplus = new ArrayList<>(0);
-    if (site.limitsUpdatedNanos.filter(at -> nowNanos - at < UPDATE_NANOS).isEmpty()
+    if (site.limitHistory().updatedNanos.filter(at -> nowNanos - at < UPDATE_NANOS).isEmpty()
         && shortOfSends(site)
         && site.claims() > usable(site)) {
-      site.heldBackNanos = Optional.of(nowNanos);
+      site.limitHistory().heldBackNanos = Optional.of(nowNanos);
       updateLimit(site, false, nowNanos, surplus);
     }
     if (limited > 0) {
@@ -254,7 +262,7 @@ final class DomainClaimLimiter {
    * claims.
    */
   void onAllSourcesPaused(Site site, long nowNanos) {
-    site.heldBackNanos = Optional.of(nowNanos);
+    site.limitHistory().heldBackNanos = Optional.of(nowNanos);
     if (!site.route().fixed()) {
       updateLimit(site, true, nowNanos, new ArrayList<>(0));
     }
@@ -277,15 +285,11 @@ final class DomainClaimLimiter {
    */
   Optional<Long> review(Site site, DomainDemand state, long nowNanos, List<ActiveClaim> surplus) {
     boolean slow =
-        !state.zoneFull()
-            && !site.route().fixed()
-            && site.first()
-                .filter(first -> nowNanos - first.sinceNanos() >= SLOW_NANOS)
-                .isPresent();
+        !state.zoneFull() && !site.route().fixed() && site.longestWaitNanos(nowNanos) >= SLOW_NANOS;
     boolean paused = state.paused() && !site.route().fixed();
     long changesBefore = changes;
     if (slow || paused || shortOfSends(site)) {
-      site.heldBackNanos = Optional.of(nowNanos);
+      site.limitHistory().heldBackNanos = Optional.of(nowNanos);
     }
     if (state.noConnections()) {
       limitToZero(site, nowNanos, surplus);
@@ -298,8 +302,10 @@ final class DomainClaimLimiter {
     if (site.domainClaims().isEmpty() && !site.hasWaiting()) {
       return Optional.empty();
     }
-    site.quietReviews = changes == changesBefore && surplus.isEmpty() ? site.quietReviews + 1 : 0;
-    return Optional.of(nowNanos + (REVIEW_NANOS << Math.min(site.quietReviews, QUIET_MAX)));
+    History history = site.limitHistory();
+    history.quietReviews =
+        changes == changesBefore && surplus.isEmpty() ? history.quietReviews + 1 : 0;
+    return Optional.of(nowNanos + (REVIEW_NANOS << Math.min(history.quietReviews, QUIET_MAX)));
   }
 
   /**
@@ -308,11 +314,11 @@ final class DomainClaimLimiter {
    * itself.
    */
   List<ActiveClaim> takeUnlimited(Site site, long nowNanos) {
-    boolean heldBack = site.heldBackNanos.filter(at -> at == nowNanos).isPresent();
+    boolean heldBack = site.limitHistory().heldBackNanos.filter(at -> at == nowNanos).isPresent();
     return heldBack
             && !site.route().fixed()
-            && site.domainClaims().stream().anyMatch(one -> one.limit.isEmpty())
-        ? site.takeIf(claim -> claim.domainClaims().limit.isEmpty())
+            && site.domainClaims().stream().anyMatch(one -> !one.limit().isSet())
+        ? site.takeIf(claim -> !claim.domainClaims().limit().isSet())
         : List.of();
   }
 
@@ -321,24 +327,20 @@ final class DomainClaimLimiter {
   }
 
   private void forget(Site site, long nowNanos) {
-    for (Iterator<DomainClaims> each = site.domainClaims().iterator(); each.hasNext(); ) {
-      DomainClaims domainClaims = each.next();
+    for (DomainClaims domainClaims : site.domainClaims()) {
       if (domainClaims.held() > 0) {
-        domainClaims.heldNanos = nowNanos;
-      } else if (domainClaims.limit.isEmpty()) {
-        each.remove();
-      } else if (domainClaims.limit.get() > 0 && nowNanos - domainClaims.heldNanos >= CALM_NANOS) {
-        // No claims arrive although the limit allows them, so the domain's queue is probably empty.
+        domainClaims.limit().onHeld(nowNanos);
+      } else if (domainClaims.limit().isUnused(nowNanos)) {
         free(domainClaims, nowNanos);
-        each.remove();
       }
     }
+    site.removeDomains(one -> one.held() == 0 && !one.limit().isSet());
   }
 
   private void limitToZero(Site site, long nowNanos, List<ActiveClaim> surplus) {
     for (DomainClaims domainClaims : site.domainClaims()) {
-      if (domainClaims.limit.filter(limit -> limit == 0).isPresent()
-          && nowNanos - domainClaims.limitedNanos >= ZERO_LIMIT_NANOS) {
+      if (domainClaims.limit().isZero()
+          && nowNanos - domainClaims.limit().sinceNanos() >= ZERO_LIMIT_NANOS) {
         free(domainClaims, nowNanos);
       } else if (domainClaims.held() > 0) {
         limit(domainClaims, 0, isLarge(site), false, nowNanos);
@@ -348,11 +350,13 @@ final class DomainClaimLimiter {
   }
 
   private boolean isHeldBack(Site site, long nowNanos) {
-    if (site.heldBackNanos.isEmpty()) {
+    if (site.limitHistory().heldBackNanos.isEmpty()) {
       return false;
     }
-    int relapses = site.domainClaims().stream().mapToInt(one -> one.relapses).max().orElse(0);
-    return nowNanos - site.heldBackNanos.get() < CALM_NANOS << Math.min(relapses, RELAPSES_MAX);
+    int relapses =
+        site.domainClaims().stream().mapToInt(one -> one.limit().relapses()).max().orElse(0);
+    return nowNanos - site.limitHistory().heldBackNanos.get()
+        < DomainLimit.CALM_NANOS << Math.min(relapses, RELAPSES_MAX);
   }
 
   /**
@@ -362,8 +366,8 @@ final class DomainClaimLimiter {
     if (!site.hasWaiting()) {
       return false;
     }
-    for (SiteSource siteSource : site.siteSources().values()) {
-      if (siteSource.siteLimits.perSecond() < Double.POSITIVE_INFINITY && siteSource.blocked()) {
+    for (SiteSource siteSource : site.sources()) {
+      if (siteSource.limits().perSecond() < Double.POSITIVE_INFINITY && siteSource.blocked()) {
         return true;
       }
     }
@@ -375,7 +379,7 @@ final class DomainClaimLimiter {
    */
   private static boolean waitsForSharedRate(Site site) {
     return shortOfSends(site)
-        && site.siteSources().values().stream().anyMatch(one -> one.siteLimits.warmUp().isEmpty())
+        && site.sources().stream().anyMatch(one -> one.limits().warmUp().isEmpty())
         && site.binding().stream()
             .filter(throttle -> throttle.rate().isPresent())
             .allMatch(throttle -> throttle.per() != Throttle.Scope.SOURCE);
@@ -388,8 +392,8 @@ final class DomainClaimLimiter {
     double perSecond = 0;
     boolean any = false;
     boolean bySource = site.permitEntries().size() > 1;
-    for (SiteSource siteSource : site.siteSources().values()) {
-      double rate = siteSource.siteLimits.perSecond();
+    for (SiteSource siteSource : site.sources()) {
+      double rate = siteSource.limits().perSecond();
       perSecond = bySource ? perSecond + rate : Math.max(perSecond, rate);
       any = true;
     }
@@ -398,7 +402,7 @@ final class DomainClaimLimiter {
 
   /** Updates the limit of each domain of a site and removes the claims above it. */
   private void updateLimit(Site site, boolean paused, long nowNanos, List<ActiveClaim> surplus) {
-    site.limitsUpdatedNanos = Optional.of(nowNanos);
+    site.limitHistory().updatedNanos = Optional.of(nowNanos);
     double share = usable(site) / Math.max(1, site.domainClaims().size());
     boolean sharedRate = waitsForSharedRate(site);
     boolean unthrottled = Double.isInfinite(share);
@@ -409,7 +413,7 @@ final class DomainClaimLimiter {
               : unthrottled
                   ? Math.max(
                       domainClaims.endedPerSecond(nowNanos) * AHEAD_SECONDS,
-                      2.0 * site.proven / site.domainClaims().size())
+                      2.0 * site.counts().proven() / site.domainClaims().size())
                   : share;
       int claims = Math.clamp((long) Math.ceil(ahead), 1, CLAIMS_MAX);
       limit(domainClaims, domainClaims.inProgress() + claims, isLarge(site), sharedRate, nowNanos);
@@ -418,58 +422,31 @@ final class DomainClaimLimiter {
   }
 
   /**
-   * Sets the limit of a domain. Small changes are ignored, except for a reduction that has lasted
-   * for {@link #CALM_NANOS}. A domain stays without a limit if there is no memory for it, or if the
-   * zone wants no claims.
+   * Sets the limit of a domain. A domain stays without a limit if there is no memory for it, or if
+   * the zone wants no claims.
    */
   private void limit(
       DomainClaims domainClaims, int claims, boolean largeSite, boolean sharedRate, long nowNanos) {
-    forgetSlowLookup(domainClaims);
-    if (domainClaims.limit.isEmpty()) {
+    slowLookups.setCount(domainClaims, 0);
+    if (!domainClaims.limit().isSet()) {
       if (wanted.orElse(0) == 0 || !memory.reserve(domainClaims, largeSite)) {
         return;
       }
       limited++;
-      domainClaims.limitedNanos = nowNanos;
-      boolean relapse =
-          domainClaims.freedNanos.filter(freed -> nowNanos - freed < RELAPSE_NANOS).isPresent();
-      domainClaims.relapses = relapse ? domainClaims.relapses + 1 : 0;
-    } else {
-      int before = domainClaims.limit.get();
-      boolean lower = claims < before;
-      if (!lower) {
-        domainClaims.lowerNanos = Optional.empty();
-      }
-      if (sharedRate == domainClaims.sharedRate
-          && (before == claims
-              || (roughlyEqual(before, claims)
-                  && !(lower && hasStayedLower(domainClaims, nowNanos))))) {
-        return;
-      }
     }
-    domainClaims.lowerNanos = Optional.empty();
-    domainClaims.limit = Optional.of(claims);
-    domainClaims.sharedRate = sharedRate;
-    changes++;
-    demand.limitDomain(zone, domainClaims.domain(), domainClaims.senderText(), claims, sharedRate);
-  }
-
-  private static boolean hasStayedLower(DomainClaims domainClaims, long nowNanos) {
-    if (domainClaims.lowerNanos.isEmpty()) {
-      domainClaims.lowerNanos = Optional.of(nowNanos);
+    if (domainClaims.limit().set(claims, sharedRate, nowNanos)) {
+      changes++;
+      demand.limitDomain(
+          zone, domainClaims.domain(), domainClaims.senderText(), claims, sharedRate);
     }
-    return nowNanos - domainClaims.lowerNanos.get() >= CALM_NANOS;
-  }
-
-  private static boolean roughlyEqual(int before, int claims) {
-    return before > 0
-        && claims > 0
-        && Math.abs(before - claims) <= Math.max(1, Math.max(before, claims) / 4);
   }
 
   private static void trim(Site site, DomainClaims domainClaims, List<ActiveClaim> surplus) {
-    if (domainClaims.limit.isPresent() && domainClaims.waiting > 0) {
-      int most = Math.min(domainClaims.waiting, domainClaims.held() - domainClaims.limit.get());
+    if (domainClaims.limit().isSet() && domainClaims.waiting() > 0) {
+      int most =
+          Math.min(
+              domainClaims.waiting(),
+              domainClaims.held() - domainClaims.limit().claims().orElseThrow());
       if (most > 0) {
         surplus.addAll(site.takeLast(domainClaims, most));
       }

@@ -1,12 +1,12 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.delivery.Claim;
-import io.mailraft.delivery.outcome.PendingOutcomes;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.reach.Reachability;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.SiteLimits;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.List;
@@ -40,44 +40,40 @@ final class Handovers {
    *
    * @param isOverdue selects the claims; can be called without the zone's lock
    */
-  record Silence(Predicate<ActiveClaim> isOverdue, SmtpReply reason) {}
+  record Silence(Predicate<ActiveClaim> isOverdue, SmtpReply reason) {
+    /** Ends a transaction of such claims if its reused connection has answered nothing. */
+    void interrupt(HostConnection.Transaction<ActiveClaim> transaction) {
+      if (transaction.awaitsFirstReplyFor(isOverdue)) {
+        transaction.giveWay(reason);
+      }
+    }
+  }
 
   private final String zone;
+  private final ZoneEvents events;
   private final Reachability reachability;
 
   /** Time of the last answer of any host in the zone. */
-  private long answeredNanos = System.nanoTime();
+  private long answeredNanos;
 
-  Handovers(String zone, Reachability reachability) {
+  Handovers(String zone, ZoneEvents events, Reachability reachability) {
+    this.events = events;
+    this.answeredNanos = events.now();
     this.zone = zone;
     this.reachability = reachability;
   }
 
-  /** Called when this node begins to wait for a host of a site. */
-  void onWaiting(Site site, long nowNanos) {
-    if (site.silentSinceNanos.isEmpty()) {
-      site.silentSinceNanos = Optional.of(nowNanos);
-    }
-  }
-
-  /** Ends the silence of a site if this node no longer waits for its hosts. */
-  void endWaiting(Site site, long nowNanos) {
-    if (site.busy() == 0 && site.held(nowNanos).isEmpty()) {
-      site.silentSinceNanos = Optional.empty();
-    }
-  }
-
   /** Called when a host of a site has answered. */
-  void onAnswer(Site site, String host, long nowNanos) {
-    answeredNanos = nowNanos;
-    site.silentSinceNanos = site.busy() == 0 ? Optional.empty() : Optional.of(nowNanos);
-    reachability.onAnswer(zone, site.name(), host, nowNanos);
+  void onAnswer(Site site, String host) {
+    answeredNanos = events.now();
+    site.onAnswer(events.now());
+    reachability.onAnswer(zone, site.name(), host, events.now());
   }
 
   /** Called when a lookup or a connection attempt has failed. */
-  void onFailure(String receiver, SmtpReply reason, long nowNanos) {
+  void onFailure(String receiver, SmtpReply reason) {
     if (NoAnswer.isReason(reason)) {
-      reachability.suspect(zone, receiver, reason, nowNanos);
+      reachability.suspect(zone, receiver, reason, events.now());
     }
   }
 
@@ -87,42 +83,26 @@ final class Handovers {
    * @param receiver name of their site, or their domain if they have no route
    * @return claims that no other node tries
    */
-  List<ActiveClaim> handOver(
-      String receiver,
-      List<ActiveClaim> claims,
-      SmtpReply reason,
-      long nowNanos,
-      PendingOutcomes outcomes) {
-    OptionalInt node = reachability.onNoAnswer(zone, receiver, nowNanos);
+  List<ActiveClaim> handOver(String receiver, List<ActiveClaim> claims, SmtpReply reason) {
+    OptionalInt node = reachability.onNoAnswer(zone, receiver, events.now());
     if (node.isEmpty()) {
       return claims;
     }
-    send(
-        receiver,
-        claims.stream().filter(Handovers::mayLeave).toList(),
-        node.getAsInt(),
-        reason,
-        outcomes);
+    send(receiver, claims.stream().filter(Handovers::mayLeave).toList(), node.getAsInt(), reason);
     return claims.stream().filter(claim -> !mayLeave(claim)).toList();
   }
 
   /** Hands over the waiting claims of a site that another node may try. */
-  void handOverWaiting(Site site, SmtpReply reason, long nowNanos, PendingOutcomes outcomes) {
+  void handOverWaiting(Site site, SmtpReply reason) {
     reachability
-        .onNoAnswer(zone, site.name(), nowNanos)
-        .ifPresent(
-            node -> send(site.name(), site.takeIf(Handovers::mayLeave), node, reason, outcomes));
+        .onNoAnswer(zone, site.name(), events.now())
+        .ifPresent(node -> send(site.name(), site.takeIf(Handovers::mayLeave), node, reason));
   }
 
-  private void send(
-      String receiver,
-      List<ActiveClaim> claims,
-      int node,
-      SmtpReply reason,
-      PendingOutcomes outcomes) {
+  private void send(String receiver, List<ActiveClaim> claims, int node, SmtpReply reason) {
     if (!claims.isEmpty()) {
-      reachability.onHandover(zone, receiver, node, System.nanoTime());
-      claims.forEach(claim -> outcomes.handedOver(claim, node, reason));
+      reachability.onHandover(zone, receiver, node, events.now());
+      claims.forEach(claim -> events.outcomes().handedOver(claim, node, reason));
     }
   }
 
@@ -152,20 +132,20 @@ final class Handovers {
    *
    * @param claims the oldest first; those that leave are removed
    */
-  void reviewLookup(List<ActiveClaim> claims, long nowNanos, PendingOutcomes outcomes) {
-    long silentNanos = nowNanos - claims.getFirst().sinceNanos();
+  void reviewLookup(List<ActiveClaim> claims) {
+    long silentNanos = events.now() - claims.getFirst().sinceNanos();
     Predicate<ActiveClaim> isOverdue =
-        claim -> mayLeave(claim) && isOverdue(claim, silentNanos, nowNanos);
+        claim -> mayLeave(claim) && isOverdue(claim, silentNanos, events.now());
     if (claims.stream().noneMatch(isOverdue)) {
       return;
     }
     String domain = claims.getFirst().claim().domain();
     SmtpReply reason =
         SmtpReply.of(451, "4.4.3", "DNS lookup for " + domain + " has no result yet");
-    onFailure(domain, reason, nowNanos);
-    OptionalInt node = reachability.onNoAnswer(zone, domain, nowNanos);
+    onFailure(domain, reason);
+    OptionalInt node = reachability.onNoAnswer(zone, domain, events.now());
     if (node.isPresent()) {
-      send(domain, claims.stream().filter(isOverdue).toList(), node.getAsInt(), reason, outcomes);
+      send(domain, claims.stream().filter(isOverdue).toList(), node.getAsInt(), reason);
       claims.removeIf(isOverdue);
     }
   }
@@ -177,12 +157,12 @@ final class Handovers {
    * @param zoneFull whether the site would get another connection if the zone had one
    * @return empty unless the site is silent and another node may reach it
    */
-  Optional<Silence> review(Site site, boolean zoneFull, long nowNanos, PendingOutcomes outcomes) {
-    endWaiting(site, nowNanos);
-    long silentNanos = silentNanos(site, zoneFull, nowNanos);
+  Optional<Silence> review(Site site, boolean zoneFull) {
+    site.endWaitingForHost(events.now());
+    long silentNanos = silentNanos(site, zoneFull);
     if (silentNanos < SHORT_SILENCE_MAX.toNanos()
         || site.refusedBy().isPresent()
-        || (awaitsGreeting(site, nowNanos) && silentNanos < GREETING_SILENCE_MAX.toNanos())) {
+        || (awaitsGreeting(site) && silentNanos < GREETING_SILENCE_MAX.toNanos())) {
       return Optional.empty();
     }
     SmtpReply reason =
@@ -195,42 +175,45 @@ final class Handovers {
     if (silentNanos < SILENCE_MAX.toNanos()) {
       node = reachability.otherNode(zone, site.name());
     } else {
-      node = reachability.onNoAnswer(zone, site.name(), nowNanos);
+      node = reachability.onNoAnswer(zone, site.name(), events.now());
       if (mayBeTested(site)) {
-        onFailure(site.name(), reason, nowNanos);
+        onFailure(site.name(), reason);
       }
     }
     if (node.isEmpty()) {
       return Optional.empty();
     }
-    Silence silence = new Silence(claim -> isOverdue(claim, silentNanos, nowNanos), reason);
+    long now = events.now();
+    Silence silence = new Silence(claim -> isOverdue(claim, silentNanos, now), reason);
     List<ActiveClaim> leaving = site.takeIf(silence.isOverdue().and(Handovers::mayLeave));
-    send(site.name(), leaving, node.getAsInt(), reason, outcomes);
+    send(site.name(), leaving, node.getAsInt(), reason);
     return Optional.of(silence);
   }
 
-  private long silentNanos(Site site, boolean zoneFull, long nowNanos) {
-    long ofSite = site.silentSinceNanos.map(since -> nowNanos - since).orElse(0L);
-    long waited = site.first().map(claim -> nowNanos - claim.sinceNanos()).orElse(0L);
+  private long silentNanos(Site site, boolean zoneFull) {
+    long ofSite = site.silentNanos(events.now()).orElse(0L);
+    long waited = site.longestWaitNanos(events.now());
     boolean isBehindOthers =
-        zoneFull
-            || site.siteSources().values().stream().anyMatch(one -> one.awaitedAddress.isPresent());
-    return isBehindOthers ? Math.max(ofSite, Math.min(waited, nowNanos - answeredNanos)) : ofSite;
+        zoneFull || site.sources().stream().anyMatch(one -> one.awaitedAddress().isPresent());
+    return isBehindOthers
+        ? Math.max(ofSite, Math.min(waited, events.now() - answeredNanos))
+        : ofSite;
   }
 
   /** A host that pauses before its greeting would pause for another node, too. */
-  private static boolean awaitsGreeting(Site site, long nowNanos) {
+  private boolean awaitsGreeting(Site site) {
     return site.attempts()
         .anyMatch(step ->
             step.greeting()
-                && nowNanos - step.sinceNanos() < ConnectionAttempt.HANDSHAKE_PATIENCE.toNanos());
+                && events.now() - step.sinceNanos()
+                    < ConnectionAttempt.HANDSHAKE_PATIENCE.toNanos());
   }
 
   /** Returns false if a slow site could get a test connection above its connection limit. */
   private static boolean mayBeTested(Site site) {
-    return site.connected == 0
-        || site.siteSources().values().stream()
-            .allMatch(one ->
-                one.siteLimits.caps().stream().allMatch(SiteLimits.ConnectionCap::isDefault));
+    return site.counts().connected() == 0
+        || site.sources().stream()
+            .allMatch(
+                one -> one.limits().caps().stream().allMatch(SiteLimits.ConnectionCap::isDefault));
   }
 }

@@ -1,81 +1,116 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
-import io.mailraft.delivery.smtp.SmtpConnection;
+import io.mailraft.delivery.smtp.Connector;
+import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** A connection in the pool of a site. Its fields are guarded by the zone's lock. */
+/**
+ * A connection of a site, from the start of the attempt until its socket is closed. Guarded by the
+ * zone's lock.
+ */
 final class PooledConnection implements ConnectionLimits.Holder {
   /** As in Postfix. A new connection follows changes of DNS, secrets and the preferred host. */
   private static final long REUSE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  private final SmtpConnection connection;
-  private final SiteSource siteSource;
-  private final ConnectionCharge charge;
-  private final boolean ahead;
-  private final long openedNanos;
-  private final ConnectionProtection protection;
-
-  /** Queue entry for send permits, as of {@link #planNumber}; empty if no permits are needed. */
-  Optional<SendPermitQueue.Entry> permitEntry = Optional.empty();
-
-  int planNumber = -1;
-
-  /** Transactions started. */
-  int transactions;
-
-  /** Start of the last transaction, by the monotonic clock. */
-  long beganNanos;
-
-  /** Recipient domain of the last transaction. */
-  String lastDomain = "";
-
-  /** Last temporary refusal of MAIL; empty if the host has accepted a message since. */
-  Optional<SmtpReply> mailRefusal = Optional.empty();
-
-  /** Whether the host has answered a MAIL command on this connection. */
-  boolean proven;
-
-  /** Whether it was idle, and has not yet looked for the work for which it was activated. */
-  boolean activated;
-
-  /** Whether a transaction is over. */
-  boolean completed;
-
-  /** Whether the host temporarily refuses all messages while the site has other hosts. */
-  boolean hostRefuses;
-
-  /** Whether the connection accepts no more work. */
-  boolean leaving;
-
-  /** Whether the connection is closed. */
-  boolean gone;
-
-  /**
-   * @param ahead whether the connection was opened before send permits were available
-   * @param protection settings under which the connection was opened
-   */
-  PooledConnection(
-      SmtpConnection connection,
-      SiteSource siteSource,
-      ConnectionCharge charge,
-      boolean ahead,
-      ConnectionProtection protection,
-      long openedNanos) {
-    this.openedNanos = openedNanos;
-    this.protection = protection;
-    this.connection = connection;
-    this.siteSource = siteSource;
-    this.charge = charge;
-    this.ahead = ahead;
+  /** States of a connection. docs/internals/scheduler.md shows their transitions. */
+  enum State {
+    /** The attempt to connect is in progress. */
+    OPENING,
+    /** The connection has a transaction, or selects its next one. */
+    ACTIVE,
+    /** The connection closes after its transaction, because its host refuses mail. */
+    RETIRING,
+    IDLE,
+    /** The connection was idle, and takes a message when its event loop gets to it. */
+    WAKING,
+    CLOSING,
+    CLOSED
   }
 
-  SmtpConnection connection() {
-    return connection;
+  private final SiteSource siteSource;
+  private final ConnectionCounts ofZone;
+  private final ConnectionCharge charge;
+  private final ZonePlan.Protection protection;
+  private final boolean ahead;
+  private State state = State.OPENING;
+  private Connector.@Nullable Attempt attempt;
+  private @Nullable HostConnection connection;
+  private long openedNanos;
+  private Optional<HostConnection.Transaction<ActiveClaim>> transaction = Optional.empty();
+  private long beganNanos;
+  private int begun;
+  private int ended;
+  private int mailReplies;
+  private String lastDomain = "";
+  private Optional<SmtpReply> mailRefusal = Optional.empty();
+
+  /** Number of the assignment for which {@link #permitEntry} was found. */
+  private int permitsPlan = -1;
+
+  private Optional<SendPermitQueue.Entry> permitEntry = Optional.empty();
+
+  PooledConnection(
+      SiteSource siteSource,
+      ConnectionCounts ofZone,
+      ConnectionCharge charge,
+      ZonePlan.Protection protection) {
+    this.siteSource = siteSource;
+    this.ofZone = ofZone;
+    this.charge = charge;
+    this.protection = protection;
+    this.ahead = siteSource.blocked();
+    count(1);
+  }
+
+  private void count(int change) {
+    ofZone.add(this, change);
+    site().counts().add(this, change);
+    siteSource.counts().add(this, change);
+  }
+
+  private void change(Runnable change) {
+    count(-1);
+    change.run();
+    count(1);
+  }
+
+  State state() {
+    return state;
+  }
+
+  /** Called by {@link ConnectionScheduler#enter}. */
+  void enter(State next) {
+    change(() -> state = next);
+  }
+
+  void onAttempt(Connector.Attempt started) {
+    attempt = started;
+  }
+
+  /** Returns the attempt. The state must be {@link State#OPENING}. */
+  Connector.Attempt attempt() {
+    return Objects.requireNonNull(attempt);
+  }
+
+  void onConnected(HostConnection opened, long nowNanos) {
+    change(() -> connection = opened);
+    attempt = null;
+    openedNanos = nowNanos;
+  }
+
+  /** Returns the open connection. The attempt must have succeeded. */
+  HostConnection connection() {
+    return Objects.requireNonNull(connection);
   }
 
   SiteSource siteSource() {
@@ -90,6 +125,11 @@ final class PooledConnection implements ConnectionLimits.Holder {
     return charge;
   }
 
+  /** Returns the settings under which the connection was opened. */
+  ZonePlan.Protection protection() {
+    return protection;
+  }
+
   /** Returns whether the connection was opened before send permits were available. */
   boolean ahead() {
     return ahead;
@@ -100,13 +140,81 @@ final class PooledConnection implements ConnectionLimits.Holder {
     return nowNanos - openedNanos >= REUSE_NANOS;
   }
 
-  ConnectionProtection protection() {
-    return protection;
+  boolean isEncrypted() {
+    return connection != null && connection.encrypted();
   }
 
-  /** Closes the connection with QUIT. */
-  void close() {
-    connection.execute(connection::leave);
+  /** Returns whether the host has answered MAIL. The connection's event loop needs no lock. */
+  boolean isProven() {
+    return mailReplies > 0;
+  }
+
+  /** Returns whether a transaction is over. */
+  boolean hasCompleted() {
+    return ended > 0;
+  }
+
+  /** Returns the number of transactions that have begun. */
+  int transactions() {
+    return begun;
+  }
+
+  Optional<HostConnection.Transaction<ActiveClaim>> transaction() {
+    return transaction;
+  }
+
+  /** Runs an action on the event loop with the present transaction, if there is one. */
+  void withTransaction(Consumer<HostConnection.Transaction<ActiveClaim>> action) {
+    transaction.ifPresent(present -> connection().execute(() -> action.accept(present)));
+  }
+
+  /** Returns the recipient domain of the last transaction. */
+  String lastDomain() {
+    return lastDomain;
+  }
+
+  void begin(HostConnection.Transaction<ActiveClaim> next, String domain, long nowNanos) {
+    transaction = Optional.of(next);
+    begun++;
+    lastDomain = domain;
+    beganNanos = nowNanos;
+    siteSource.transactionTime().onBegin(nowNanos);
+  }
+
+  /** Ends the present transaction, and returns whether there was one. */
+  boolean endTransaction(long nowNanos) {
+    if (transaction.isEmpty()) {
+      return false;
+    }
+    transaction = Optional.empty();
+    change(() -> ended++);
+    siteSource.transactionTime().onEnd(beganNanos, nowNanos);
+    return true;
+  }
+
+  /**
+   * Called when the host has answered MAIL.
+   *
+   * @param refusal a temporary refusal that concerns all senders
+   */
+  void onMailAnswered(Optional<SmtpReply> refusal) {
+    change(() -> mailReplies++);
+    mailRefusal = refusal;
+  }
+
+  /** Returns whether a reply is the last refusal of {@link #onMailAnswered}. */
+  boolean isMailRefusal(SmtpReply reply) {
+    return mailRefusal.filter(reply::equals).isPresent();
+  }
+
+  /** Returns the queue entry for send permits, which is found once for each plan. */
+  Optional<SendPermitQueue.Entry> permitEntry(
+      int plan, Supplier<Optional<SendPermitQueue.Entry>> finder) {
+    if (plan != permitsPlan) {
+      permitsPlan = plan;
+      permitEntry = finder.get();
+    }
+    return permitEntry;
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverKey;
-import io.mailraft.config.receiver.ReceiverPolicy;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.TlsLevel;
@@ -13,12 +12,15 @@ import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
+import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.flow.Sender;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -57,6 +60,15 @@ final class Site {
    */
   record Hold(long untilNanos, boolean whole, SmtpReply reason) {}
 
+  /**
+   * What the assignment says about a site.
+   *
+   * @param binding throttles of the site as a whole; those of one of its hosts can differ
+   * @param warmUpReceiver receiver at which warm-ups count the mail
+   */
+  record Rules(
+      List<Throttle> binding, String warmUpReceiver, DomainClaims.Destination destination) {}
+
   private static final int TENANTS_NAMED_MAX = 4;
   private static final int METERS_MAX = 100;
 
@@ -65,128 +77,65 @@ final class Site {
   private final SequencedMap<String, TrafficMeter> domainTraffic = new LinkedHashMap<>(2);
   private final String name;
   private final ClaimQueue shared = new ClaimQueue();
-  private final Map<Source, SiteSource> siteSources = new LinkedHashMap<>(2);
-  private final Map<List<String>, SendPermitQueue.Entry> permitEntries = new HashMap<>(2);
+  private final Map<Source, SiteSource> bySource = new HashMap<>(2);
+
+  /** A decision can add a source while its caller iterates over them. */
+  private final List<SiteSource> sources = new CopyOnWriteArrayList<>();
+
+  private final ConnectionCounts counts = new ConnectionCounts();
+  private final DomainClaimLimiter.History limitHistory = new DomainClaimLimiter.History();
+  private final Map<List<String>, SendPermitQueue.Entry> permitEntries = new LinkedHashMap<>(2);
   private final Set<DomainClaims> domainClaims = new LinkedHashSet<>();
-  private final Optional<RefusingHost> refusedBy;
+  private final TrafficMeter traffic;
   private String domain;
   private SiteKey key;
   private Route.ToSite route;
-  private ReceiverPolicy policy;
-  private ReceiverSettings settings;
-
-  /** Name of the site in the statistics. */
-  String receiver = "";
-
-  /** Number of the assignment for which {@link #receiver} was computed. */
-  int receiverPlanNumber = -1;
-
-  /** Mail to the site in the last seconds, including that of domains with a site of their own. */
-  final TrafficMeter traffic;
-
-  /**
-   * The host of the last connection attempt, at first the most preferred one. Further connections
-   * wait for the limits of this host.
-   */
-  String expectedHost;
-
-  /** Connections being opened. */
-  int opening;
-
-  /** Connections that were idle, and will take a message when their event loop gets to them. */
-  int activated;
-
-  /** Open connections that do not close. */
-  int connected;
-
-  /** Number of {@link #connected} connections with TLS. */
-  int encrypted;
-
-  /** Number of {@link #connected} connections on which the host has answered MAIL. */
-  int proven;
-
-  /** Number of {@link #connected} connections on which a transaction is over. */
-  int completed;
-
-  /** Number of {@link #connected} connections that accept no more work. */
-  int leaving;
+  private Rules rules;
+  private String expectedHost;
 
   /** Consecutive connection attempts that reached no host. */
-  int misses;
+  private int misses;
 
-  /** Whether the site is in the queue of the {@link ConnectionScheduler}. */
-  boolean queued;
-
-  /** Whether another site has replaced this one, so that its connections close. */
-  boolean dissolved;
-
-  /** Time in which no further connection is opened, with the reason; empty if there is none. */
-  Optional<Hold> hold = Optional.empty();
+  private Optional<Hold> hold = Optional.empty();
 
   /** Time since which this node waits for any answer of the hosts; empty if it waits for none. */
-  Optional<Long> silentSinceNanos = Optional.empty();
-
-  /** Time of the next review. */
-  Optional<Long> reviewNanos = Optional.empty();
-
-  /** Last time at which a cause of its own held the site back. */
-  Optional<Long> heldBackNanos = Optional.empty();
-
-  /** Consecutive reviews without a change. */
-  int quietReviews;
-
-  /** Last update of the claim limits of its domains. */
-  Optional<Long> limitsUpdatedNanos = Optional.empty();
+  private Optional<Long> silentSinceNanos = Optional.empty();
 
   /**
    * @param domain a domain of the site
-   * @param policy settings of the cluster document
-   * @param settings the same settings, completed by those of the node
    */
   Site(
       Listener listener,
       SiteKey key,
       Route.ToSite route,
       String domain,
-      ReceiverPolicy policy,
-      ReceiverSettings settings,
+      Rules rules,
       TrafficMeter traffic) {
     this.traffic = traffic;
-    this.refusedBy = key.refusedBy();
     this.listener = listener;
     this.key = key;
     this.route = route;
     this.domain = domain;
-    this.policy = policy;
-    this.settings = settings;
+    this.rules = rules;
     this.name = route.siteName();
     this.expectedHost = route.hosts().getFirst().name();
   }
 
-  /**
-   * Returns the same site without one host, for recipients that this host refused. Throttles are
-   * shared with this site; connections and paused sources are separate.
-   */
-  Site without(RefusingHost host, long nowNanos) {
-    SiteKey other = SiteKey.of(route, policy, Optional.of(host), key.sender());
-    return new Site(listener, other, route, domain, policy, settings, new TrafficMeter(nowNanos));
-  }
-
   /** Returns the host that is not used because it refused these recipients. */
   Optional<RefusingHost> refusedBy() {
-    return refusedBy;
+    return key.refusedBy();
   }
 
   /** Returns the name under which the health of sources is cached. */
   String standingName() {
     // A failure under a strict TLS policy, or of a login, must not stop other mail to these hosts.
-    TlsLevel tls = settings.get(ReceiverKey.TLS);
+    TlsLevel tls = settings().get(ReceiverKey.TLS);
     String tlsPolicy =
         name
             + route.tls().suffix()
             + (route.security().equals(ZoneSecurity.DEFAULT) ? "" : " " + route.security())
             + (tls == TlsLevel.OPPORTUNISTIC ? "" : " with tls " + tls);
-    return refusedBy.map(host -> tlsPolicy + " without " + host).orElse(tlsPolicy)
+    return refusedBy().map(host -> tlsPolicy + " without " + host).orElse(tlsPolicy)
         + suffix(key.domain());
   }
 
@@ -221,19 +170,20 @@ final class Site {
     route = fresh;
   }
 
-  /** Returns the throttles of the site as a whole. Those of one of its hosts can differ. */
   List<Throttle> binding() {
-    return policy.limits();
+    return rules.binding();
   }
 
-  /** Returns the zone in which the mail continues because of an automatic action. */
-  Optional<String> nextZone() {
-    return policy.nextZone();
+  String warmUpReceiver() {
+    return rules.warmUpReceiver();
   }
 
-  /** Returns the settings for the receivers of the site. */
+  DomainClaims.Destination destination() {
+    return rules.destination();
+  }
+
   ReceiverSettings settings() {
-    return settings;
+    return destination().settings();
   }
 
   /** Returns a domain to which the throttles and settings of the site apply. */
@@ -242,17 +192,32 @@ final class Site {
   }
 
   /** Replaces the throttles and settings. */
-  void bind(SiteKey freshKey, ReceiverPolicy newPolicy, ReceiverSettings freshSettings) {
+  void bind(SiteKey freshKey, Rules fresh) {
     key = freshKey;
-    if (!domainClaims.isEmpty()) {
-      domain = domainClaims.iterator().next().domain();
-    }
-    policy = newPolicy;
-    settings = freshSettings;
-    for (DomainClaims claims : domainClaims) {
-      claims.settings = freshSettings;
-      claims.nextZone = newPolicy.nextZone();
-    }
+    rules = fresh;
+    domain = domainClaims.isEmpty() ? domain : domainClaims.iterator().next().domain();
+    domainClaims.forEach(claims -> claims.destination(destination()));
+  }
+
+  /**
+   * Returns the host of the last connection attempt, at first the most preferred one. Further
+   * connections wait for the limits of this host.
+   */
+  String expectedHost() {
+    return expectedHost;
+  }
+
+  void expectedHost(String host) {
+    expectedHost = host;
+  }
+
+  /** Returns the mail of the last seconds, including that of domains with a site of their own. */
+  TrafficMeter traffic() {
+    return traffic;
+  }
+
+  DomainClaimLimiter.History limitHistory() {
+    return limitHistory;
   }
 
   /** Returns the waiting claims that may use any source. */
@@ -260,57 +225,75 @@ final class Site {
     return shared;
   }
 
-  Map<Source, SiteSource> siteSources() {
-    return siteSources;
+  /** Returns the sources that have state at the site; see {@link SiteSources}. */
+  List<SiteSource> sources() {
+    return Collections.unmodifiableList(sources);
   }
 
-  /** Returns the queue entries for send permits, by counters. */
-  Map<List<String>, SendPermitQueue.Entry> permitEntries() {
-    return permitEntries;
+  Optional<SiteSource> source(Source source) {
+    return Optional.ofNullable(bySource.get(source));
+  }
+
+  void add(SiteSource siteSource) {
+    bySource.put(siteSource.source(), siteSource);
+    sources.add(siteSource);
+  }
+
+  void remove(SiteSource siteSource) {
+    bySource.remove(siteSource.source());
+    sources.remove(siteSource);
+  }
+
+  /** Forgets the connection limits that were reached, so that the site tries again. */
+  void clearReachedLimits() {
+    sources.forEach(SiteSource::clearReachedLimit);
+  }
+
+  /** Returns the queue entries for send permits. */
+  Collection<SendPermitQueue.Entry> permitEntries() {
+    return Collections.unmodifiableCollection(permitEntries.values());
+  }
+
+  /** Returns the entry for some counters. Creates the entry if necessary. */
+  SendPermitQueue.Entry permitEntry(List<String> counters, SendPermitQueues queues) {
+    return permitEntries.computeIfAbsent(
+        counters, _ -> queues.permitEntry(counters, () -> listener.onSendsGranted(this)));
+  }
+
+  /** Removes and returns the entries that match. */
+  List<SendPermitQueue.Entry> removePermitEntries(Predicate<SendPermitQueue.Entry> condition) {
+    List<SendPermitQueue.Entry> removed = new ArrayList<>(0);
+    permitEntries.values().removeIf(entry -> condition.test(entry) && removed.add(entry));
+    return removed;
   }
 
   /** Returns the domains whose claims use this site. */
   Set<DomainClaims> domainClaims() {
-    return domainClaims;
+    return Collections.unmodifiableSet(domainClaims);
   }
 
-  int connections() {
-    return opening + connected;
+  void add(DomainClaims claims) {
+    claims.destination(destination());
+    domainClaims.add(claims);
   }
 
-  /** Returns the number of connections that are about to take a waiting message. */
-  int taking() {
-    return opening + activated;
+  void removeDomains(Predicate<DomainClaims> condition) {
+    domainClaims.removeIf(condition);
   }
 
-  /** Returns the number of connections that are not idle. */
-  int busy() {
-    int busy = connections();
-    for (SiteSource siteSource : siteSources.values()) {
-      busy -= siteSource.idle().size();
-    }
-    return busy;
+  ConnectionCounts counts() {
+    return counts;
   }
 
-  /**
-   * Returns the number of connections that have not shown yet that the site works. Idle connections
-   * do not count, because they have completed their work.
-   */
-  int unproven() {
-    int unproven = connections() - proven;
-    for (SiteSource siteSource : siteSources.values()) {
-      for (PooledConnection pooled : siteSource.idle()) {
-        unproven -= pooled.proven ? 0 : 1;
-      }
-    }
-    return unproven;
+  Stream<PooledConnection> connections() {
+    return sources.stream().flatMap(source -> source.connections().stream());
   }
 
   boolean hasWaiting() {
     if (!shared.isEmpty()) {
       return true;
     }
-    for (SiteSource siteSource : siteSources.values()) {
+    for (SiteSource siteSource : sources) {
       if (!siteSource.pinned().isEmpty()) {
         return true;
       }
@@ -321,14 +304,13 @@ final class Site {
   /** Moves a message of another sender to the front. Returns false if none waits. */
   boolean preferOtherSender(String sender) {
     return shared.preferOtherSender(sender)
-        || siteSources.values().stream()
-            .anyMatch(siteSource -> siteSource.pinned().preferOtherSender(sender));
+        || sources.stream().anyMatch(siteSource -> siteSource.pinned().preferOtherSender(sender));
   }
 
   /** Returns the number of messages with waiting claims. */
   int messages() {
     int messages = shared.messages();
-    for (SiteSource siteSource : siteSources.values()) {
+    for (SiteSource siteSource : sources) {
       messages += siteSource.pinned().messages();
     }
     return messages;
@@ -337,7 +319,7 @@ final class Site {
   /** Returns the number of waiting claims. */
   int claims() {
     int claims = shared.claims();
-    for (SiteSource siteSource : siteSources.values()) {
+    for (SiteSource siteSource : sources) {
       claims += siteSource.pinned().claims();
     }
     return claims;
@@ -356,9 +338,7 @@ final class Site {
   List<Claim> nextClaims() {
     List<Claim> next = new ArrayList<>(1);
     shared.addHeads(TENANTS_NAMED_MAX, next);
-    siteSources
-        .values()
-        .forEach(siteSource -> siteSource.pinned().addHeads(TENANTS_NAMED_MAX, next));
+    sources.forEach(siteSource -> siteSource.pinned().addHeads(TENANTS_NAMED_MAX, next));
     return next;
   }
 
@@ -371,9 +351,7 @@ final class Site {
 
   /** Returns the progress of the connections that are being opened. */
   Stream<ConnectionAttempt.Progress> attempts() {
-    return siteSources.values().stream()
-        .flatMap(source -> source.attempts().stream())
-        .map(ConnectionAttempt::progress);
+    return sources.stream().flatMap(SiteSource::attempts);
   }
 
   /** Returns the mail of a sender to the site since the first refusal that has named the sender. */
@@ -422,8 +400,8 @@ final class Site {
       return claims();
     }
     int claims = (shared.claims() + permitEntries.size() - 1) / permitEntries.size();
-    for (SiteSource siteSource : siteSources.values()) {
-      if (siteSource.permitEntry.filter(one -> one == permitEntry).isPresent()) {
+    for (SiteSource siteSource : sources) {
+      if (siteSource.permitEntry().filter(one -> one == permitEntry).isPresent()) {
         claims += siteSource.pinned().claims();
       }
     }
@@ -433,7 +411,7 @@ final class Site {
   /** Returns the claim that waits longest; empty if none waits. */
   Optional<ActiveClaim> first() {
     Optional<ActiveClaim> first = shared.isEmpty() ? Optional.empty() : Optional.of(shared.first());
-    for (SiteSource siteSource : siteSources.values()) {
+    for (SiteSource siteSource : sources) {
       if (!siteSource.pinned().isEmpty()) {
         ActiveClaim other = siteSource.pinned().first();
         if (first.isEmpty() || other.sinceNanos() - first.get().sinceNanos() < 0) {
@@ -467,21 +445,21 @@ final class Site {
   /** Removes and returns all waiting claims. */
   List<ActiveClaim> drain() {
     List<ActiveClaim> all = new ArrayList<>(shared.drain());
-    siteSources.values().forEach(siteSource -> all.addAll(siteSource.pinned().drain()));
+    sources.forEach(siteSource -> all.addAll(siteSource.pinned().drain()));
     return all;
   }
 
   /** Removes and returns the claims that were taken at or before a time of the monotonic clock. */
   List<ActiveClaim> takeUntil(long nanos) {
     List<ActiveClaim> taken = new ArrayList<>(shared.takeUntil(nanos));
-    siteSources.values().forEach(siteSource -> taken.addAll(siteSource.pinned().takeUntil(nanos)));
+    sources.forEach(siteSource -> taken.addAll(siteSource.pinned().takeUntil(nanos)));
     return taken;
   }
 
   /** Removes and returns the waiting claims that match. */
   List<ActiveClaim> takeIf(Predicate<ActiveClaim> condition) {
     List<ActiveClaim> taken = new ArrayList<>(shared.takeIf(condition));
-    siteSources.values().forEach(siteSource -> taken.addAll(siteSource.pinned().takeIf(condition)));
+    sources.forEach(siteSource -> taken.addAll(siteSource.pinned().takeIf(condition)));
     return taken;
   }
 
@@ -491,7 +469,7 @@ final class Site {
    */
   List<ActiveClaim> takeLast(DomainClaims domain, int most) {
     List<ActiveClaim> taken = new ArrayList<>(shared.takeLast(domain, most));
-    for (SiteSource siteSource : siteSources.values()) {
+    for (SiteSource siteSource : sources) {
       taken.addAll(siteSource.pinned().takeLast(domain, most - taken.size()));
     }
     return taken;
@@ -502,6 +480,60 @@ final class Site {
     if (hold.isPresent() && nowNanos - hold.get().untilNanos() >= 0) {
       hold = Optional.empty();
     }
-    return hold.filter(one -> one.whole() || connections() > 0);
+    return hold.filter(one -> one.whole() || counts.all() > 0);
+  }
+
+  void hold(Hold fresh) {
+    hold = Optional.of(fresh);
+  }
+
+  Optional<Long> holdEndNanos() {
+    return hold.map(Hold::untilNanos);
+  }
+
+  /** Lets the site and its sources connect again at once. */
+  void endHold(long nowNanos) {
+    hold = Optional.empty();
+    sources.forEach(source -> source.holdUntil(nowNanos));
+  }
+
+  /** Counts an attempt that has reached no host, and returns the number of those in a row. */
+  int onMiss() {
+    return ++misses;
+  }
+
+  void forgetMisses() {
+    misses = 0;
+  }
+
+  void onConnected() {
+    misses = 0;
+    hold = Optional.empty();
+  }
+
+  /** Called when this node begins to wait for a host. */
+  void onWaitingForHost(long nowNanos) {
+    silentSinceNanos = Optional.of(silentSinceNanos.orElse(nowNanos));
+  }
+
+  /** Ends the silence if this node no longer waits for a host. */
+  void endWaitingForHost(long nowNanos) {
+    silentSinceNanos =
+        silentSinceNanos.filter(_ -> counts.busy() > 0 || held(nowNanos).isPresent());
+  }
+
+  /** Called when a host has answered. */
+  void onAnswer(long nowNanos) {
+    silentSinceNanos = Optional.of(nowNanos).filter(_ -> counts.busy() > 0);
+  }
+
+  /** Returns for how long this node has waited for any answer; empty if it waits for none. */
+  Optional<Long> silentNanos(long nowNanos) {
+    return silentSinceNanos.map(since -> nowNanos - since);
+  }
+
+  /** Returns for how long the oldest claim has waited; 0 if none waits. */
+  long longestWaitNanos(long nowNanos) {
+    return first().map(claim -> nowNanos - claim.sinceNanos()).orElse(0L);
   }
 }

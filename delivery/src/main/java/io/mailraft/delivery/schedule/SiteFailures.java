@@ -4,10 +4,7 @@ import com.google.common.collect.Comparators;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.delivery.outcome.DeliveryMetrics;
-import io.mailraft.delivery.outcome.PendingOutcomes;
 import io.mailraft.delivery.reach.NoAnswer;
-import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
@@ -45,28 +42,19 @@ final class SiteFailures {
   /** Time for which a silent site leaves the connections to other sites. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final String zone;
-  private final DeliveryMetrics metrics;
-  private final SiteRegistry sites;
-  private final ConnectionScheduler scheduler;
-  private final DomainClaimLimiter claimLimiter;
-  private final Handovers handovers;
-  private final ReplyClassifier classifier;
+  /** Time without further connections from a source after one of several has failed. */
+  private static final long SOURCE_HOLD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  SiteFailures(
-      String zone,
-      EngineResources resources,
-      SiteRegistry sites,
-      ConnectionScheduler scheduler,
-      DomainClaimLimiter claimLimiter,
-      Handovers handovers) {
-    this.handovers = handovers;
+  private final ZoneState zone;
+  private final ZoneEvents events;
+  private final SiteSources sources;
+  private final Handovers handovers;
+
+  SiteFailures(ZoneState zone) {
     this.zone = zone;
-    this.metrics = resources.metrics();
-    this.classifier = resources.classifier();
-    this.sites = sites;
-    this.scheduler = scheduler;
-    this.claimLimiter = claimLimiter;
+    this.events = zone.events();
+    this.sources = zone.sources();
+    this.handovers = zone.handovers();
   }
 
   /**
@@ -75,12 +63,7 @@ final class SiteFailures {
    * node or are deferred.
    */
   void onConnectFailed(
-      SiteSource siteSource,
-      ConnectionAttempt.Failure failure,
-      SmtpReply reply,
-      String host,
-      long nowNanos,
-      PendingOutcomes outcomes) {
+      SiteSource siteSource, ConnectionAttempt.Failure failure, SmtpReply reply, String host) {
     Site site = siteSource.site();
     AttemptRoute route =
         AttemptRoute.withoutConnection(
@@ -90,49 +73,51 @@ final class SiteFailures {
         failure == ConnectionAttempt.Failure.UNREACHABLE
             && site.refusedBy().isEmpty()
             && (siteSource.health().last().isEmpty()
-                || classifier.classify(route.hostName(), reply).category()
+                || zone.resources().classifier().classify(route.hostName(), reply).category()
                     == ReplyCategory.RATE_LIMITED);
     switch (failure) {
       case NO_HOST, REFUSES_ALL_MAIL ->
           // Another attempt would end the same way while other connections work.
-          site.hold = Optional.of(new Site.Hold(nowNanos + NO_HOST_NANOS, false, reply));
-      case UNREACHABLE -> onUnreachable(siteSource, reply, host, nowNanos);
-      case SOURCE_MISSING -> sites.pause(siteSource, reply, host, nowNanos);
-      case PROXY -> onProxyFailed(siteSource, reply, nowNanos);
-      case ADDRESS_FAMILY -> siteSource.health().blockAddressFamily(reply, host, nowNanos);
-      case BLOCKLISTED -> blocklist(siteSource, reply, host, nowNanos);
-      case NO_SOCKET -> onNoSocket(site, reply, nowNanos, outcomes);
-      case UNANSWERED ->
-          site.hold = Optional.of(new Site.Hold(nowNanos + UNANSWERED_NANOS, true, reply));
+          hold(site, NO_HOST_NANOS, false, reply);
+      case UNREACHABLE -> onUnreachable(siteSource, reply, host);
+      case SOURCE_MISSING -> sources.pause(siteSource, reply, host);
+      case PROXY -> onProxyFailed(siteSource, reply);
+      case ADDRESS_FAMILY -> siteSource.health().blockAddressFamily(reply, host, events.now());
+      case BLOCKLISTED -> blocklist(siteSource, reply, host);
+      case NO_SOCKET -> onNoSocket(site, reply);
+      case UNANSWERED -> hold(site, UNANSWERED_NANOS, true, reply);
       case LIMITED -> {
         // The next connection waits in the queue of the limit.
       }
-      case ABANDONED -> onSilence(siteSource, reply, nowNanos);
-      case TLS_FAILED -> onTlsFailed(site, reply, route, nowNanos, outcomes);
+      case ABANDONED -> onSilence(siteSource, reply);
+      case TLS_FAILED -> onTlsFailed(site, reply, route);
     }
-    sites.keep(siteSource);
-    closeUnusable(siteSource, nowNanos);
-    boolean otherSource =
-        failure != ConnectionAttempt.Failure.NO_HOST && sites.usable(site, nowNanos);
+    sources.keep(siteSource);
+    closeUnusable(siteSource);
+    boolean otherSource = failure != ConnectionAttempt.Failure.NO_HOST && sources.usable(site);
     boolean triesOn =
         switch (failure) {
           case NO_SOCKET, PROXY, TLS_FAILED, UNANSWERED, LIMITED, ABANDONED -> true;
           case REFUSES_ALL_MAIL -> false;
-          case UNREACHABLE -> otherSource && site.misses < SOURCES_TRIED_MAX;
+          case UNREACHABLE -> site.onMiss() < SOURCES_TRIED_MAX && otherSource;
           default -> otherSource;
         };
-    if (site.connections() == 0 && !triesOn) {
-      site.misses = 0;
+    if (site.counts().all() == 0 && !triesOn) {
+      site.forgetMisses();
       Optional<String> first = site.first().map(claim -> claim.claim().messageId());
       List<ActiveClaim> tried =
           concernsOneMessage && first.isPresent()
               ? site.takeIf(claim -> claim.claim().messageId().equals(first.get()))
               : site.drain();
-      endClaims(site, tried, failure, reply, route, nowNanos, outcomes);
+      endClaims(site, tried, failure, reply, route);
       if (!otherSource && !site.hasWaiting() && failure != ConnectionAttempt.Failure.NO_HOST) {
-        claimLimiter.onAllSourcesPaused(site, nowNanos);
+        zone.claimLimiter().onAllSourcesPaused(site, events.now());
       }
     }
+  }
+
+  private void hold(Site site, long nanos, boolean whole, SmtpReply reason) {
+    site.hold(new Site.Hold(events.now() + nanos, whole, reason));
   }
 
   private void endClaims(
@@ -140,44 +125,36 @@ final class SiteFailures {
       List<ActiveClaim> tried,
       ConnectionAttempt.Failure failure,
       SmtpReply reply,
-      AttemptRoute route,
-      long nowNanos,
-      PendingOutcomes outcomes) {
+      AttemptRoute route) {
     List<ActiveClaim> waiting = tried;
     if (site.refusedBy().isEmpty()
         && (failure == ConnectionAttempt.Failure.ADDRESS_FAMILY || NoAnswer.isReason(reply))) {
-      waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
+      waiting = handovers.handOver(site.name(), waiting, reply);
     }
     switch (failure) {
-      case BLOCKLISTED -> deferBlocklisted(waiting, reply, route, outcomes);
-      case NO_HOST, REFUSES_ALL_MAIL -> outcomes.refused(waiting, reply, route);
+      case BLOCKLISTED -> deferBlocklisted(waiting, reply, route);
+      case NO_HOST, REFUSES_ALL_MAIL -> events.outcomes().refused(waiting, reply, route);
       // Whatever the reply's code is, it says nothing about the messages.
-      default -> defer(site, waiting, reply, route, outcomes);
+      default -> defer(site, waiting, reply, route);
     }
   }
 
   /** Defers claims. Another node tries those that needed the other address family. */
-  private void defer(
-      Site site,
-      List<ActiveClaim> claims,
-      SmtpReply reply,
-      AttemptRoute route,
-      PendingOutcomes outcomes) {
+  private void defer(Site site, List<ActiveClaim> claims, SmtpReply reply, AttemptRoute route) {
     if (site.refusedBy().filter(RefusingHost::wholeFamily).isPresent()) {
-      deferBlocklisted(claims, reply, route, outcomes);
+      deferBlocklisted(claims, reply, route);
     } else {
-      outcomes.deferred(claims, reply, route);
+      events.outcomes().deferred(claims, reply, route);
     }
   }
 
-  private void onUnreachable(SiteSource siteSource, SmtpReply reply, String host, long nowNanos) {
-    siteSource.site().misses++;
-    if (siteSource.connections() == 0) {
-      sites.pause(siteSource, reply, host, nowNanos);
+  private void onUnreachable(SiteSource siteSource, SmtpReply reply, String host) {
+    if (siteSource.counts().all() == 0) {
+      sources.pause(siteSource, reply, host);
       siteSource.window().restart();
     } else {
-      var _ = siteSource.window().failed(siteSource.connections(), nowNanos);
-      scheduler.hold(siteSource, nowNanos);
+      var _ = siteSource.window().failed(siteSource.counts().all(), events.now());
+      siteSource.holdUntil(events.now() + SOURCE_HOLD_NANOS);
     }
   }
 
@@ -185,71 +162,61 @@ final class SiteFailures {
    * The zone has retired the source if the proxy has also failed its check. Otherwise the source is
    * tried again.
    */
-  private static void onProxyFailed(SiteSource siteSource, SmtpReply reply, long nowNanos) {
-    if (!siteSource.source().retired) {
-      siteSource.site().hold =
-          Optional.of(new Site.Hold(nowNanos + PROXY_RETRY_NANOS, true, reply));
+  private void onProxyFailed(SiteSource siteSource, SmtpReply reply) {
+    if (!siteSource.source().isRetired()) {
+      hold(siteSource.site(), PROXY_RETRY_NANOS, true, reply);
     }
   }
 
   /** Delays the next connection, because neither the site nor the source has failed. */
-  private void onNoSocket(Site site, SmtpReply reply, long nowNanos, PendingOutcomes outcomes) {
-    site.hold = Optional.of(new Site.Hold(nowNanos + NO_SOCKET_NANOS, true, reply));
-    if (site.connections() == 0) {
-      for (ActiveClaim claim : site.drain()) {
-        if (nowNanos - claim.sinceNanos() >= NO_SOCKET_WAIT_NANOS) {
-          outcomes.returned(List.of(claim), reply);
-        } else {
-          sites.add(site, claim, nowNanos);
-        }
-      }
+  private void onNoSocket(Site site, SmtpReply reply) {
+    hold(site, NO_SOCKET_NANOS, true, reply);
+    if (site.counts().all() == 0) {
+      events
+          .outcomes()
+          .returned(
+              site.takeIf(claim -> events.now() - claim.sinceNanos() >= NO_SOCKET_WAIT_NANOS),
+              reply);
     }
   }
 
   /** Defers first attempts. Later ones may use clear text, over a connection of their own. */
-  private void onTlsFailed(
-      Site site, SmtpReply reply, AttemptRoute route, long nowNanos, PendingOutcomes outcomes) {
-    if (site.connections() > 0) {
-      site.hold = Optional.of(new Site.Hold(nowNanos + NO_HOST_NANOS, false, reply));
-      return;
-    }
-    for (ActiveClaim claim : site.drain()) {
-      if (claim.isFirstAttempt()) {
-        outcomes.deferred(List.of(claim), reply, route);
-      } else {
-        sites.add(site, claim, nowNanos);
-      }
+  private void onTlsFailed(Site site, SmtpReply reply, AttemptRoute route) {
+    if (site.counts().all() > 0) {
+      hold(site, NO_HOST_NANOS, false, reply);
+    } else {
+      events.outcomes().deferred(site.takeIf(ActiveClaim::isFirstAttempt), reply, route);
     }
   }
 
   /** Pauses a site that had not answered when this node gave up its connection. */
-  private void onSilence(SiteSource siteSource, SmtpReply reply, long nowNanos) {
+  private void onSilence(SiteSource siteSource, SmtpReply reply) {
     siteSource.health().onSilence();
-    siteSource.site().hold = Optional.of(new Site.Hold(nowNanos + SILENCE_NANOS, true, reply));
+    hold(siteSource.site(), SILENCE_NANOS, true, reply);
   }
 
   /** Pauses a source that a host has blocklisted. */
-  void blocklist(SiteSource siteSource, SmtpReply reply, String host, long nowNanos) {
+  void blocklist(SiteSource siteSource, SmtpReply reply, String host) {
     // The automatic action that follows applies to all nodes, and is longer after a failed test.
     Duration pause =
         siteSource
             .site()
             .settings()
             .get(ReceiverKey.AUTOMATION)
-            .pause(ReplyCategory.IP_BLOCKLISTED, sites.plan().blocklistPause())
+            .pause(ReplyCategory.IP_BLOCKLISTED, zone.plan().assignment().blocklistPause())
             .map(longest -> Comparators.min(longest, AutomationRule.FIRST_PAUSE))
             .orElse(SourceHealth.BACKOFF_MIN);
-    siteSource.health().blocklisted(reply, host, pause, nowNanos);
+    siteSource.health().blocklisted(reply, host, pause, events.now());
     siteSource.witnesses().onPaused(Optional.empty());
-    sites.keep(siteSource);
-    metrics.blocklisted(zone);
+    sources.keep(siteSource);
+    zone.resources().metrics().blocklisted(zone.name());
   }
 
   /** Releases the claims and closes the idle connections of a source that must not be used. */
-  void closeUnusable(SiteSource siteSource, long nowNanos) {
-    if (!siteSource.usable(nowNanos)) {
-      var _ = sites.unpin(siteSource, nowNanos);
-      scheduler.removeIdle(List.copyOf(siteSource.idle())).forEach(PooledConnection::close);
+  void closeUnusable(SiteSource siteSource) {
+    if (!siteSource.usable(events.now())) {
+      zone.sites().unpin(siteSource);
+      zone.scheduler().closeIdle(List.copyOf(siteSource.idle()));
     }
   }
 
@@ -259,17 +226,17 @@ final class SiteFailures {
    *
    * @return time of the probe; empty if the sources are paused for another reason
    */
-  Optional<Long> awaitProbe(Site site, long nowNanos, PendingOutcomes outcomes) {
+  Optional<Long> awaitProbe(Site site) {
     Optional<SourceHealth.Pause> pause =
-        sites
-            .firstToResume(site, nowNanos)
-            .flatMap(siteSource -> siteSource.health().activePause(nowNanos))
+        sources
+            .firstToResume(site)
+            .flatMap(siteSource -> siteSource.health().activePause(events.now()))
             .filter(
                 first -> first.cause() == SourceHealth.Cause.DEAD && site.refusedBy().isEmpty());
     pause
         .map(SourceHealth.Pause::reply)
         .filter(NoAnswer::isReason)
-        .ifPresent(reply -> handovers.handOverWaiting(site, reply, nowNanos, outcomes));
+        .ifPresent(reply -> handovers.handOverWaiting(site, reply));
     return pause.map(SourceHealth.Pause::untilNanos);
   }
 
@@ -277,29 +244,33 @@ final class SiteFailures {
    * Defers the claims of a site whose sources are all paused, with the reason of the first pause.
    * Another node tries if this one lacks the address family.
    */
-  void deferPaused(Site site, long nowNanos, PendingOutcomes outcomes) {
+  void deferPaused(Site site) {
     List<ActiveClaim> waiting = site.drain();
-    claimLimiter.onAllSourcesPaused(site, nowNanos);
-    Optional<SiteSource> paused = sites.firstToResume(site, nowNanos);
+    zone.claimLimiter().onAllSourcesPaused(site, events.now());
+    Optional<SiteSource> paused = sources.firstToResume(site);
     Optional<SourceHealth.Pause> pause =
-        paused.flatMap(siteSource -> siteSource.health().activePause(nowNanos));
+        paused.flatMap(siteSource -> siteSource.health().activePause(events.now()));
     AttemptRoute route =
         AttemptRoute.withoutConnection(
             paused.map(SiteSource::recordedSource).orElse(""),
             pause.map(SourceHealth.Pause::host).orElse(""));
     if (pause.isEmpty()) {
-      outcomes.deferred(
-          waiting, SmtpReply.of(451, "4.4.4", "The zone has no source that may be used"), route);
+      events
+          .outcomes()
+          .deferred(
+              waiting,
+              SmtpReply.of(451, "4.4.4", "The zone has no source that may be used"),
+              route);
     } else if (pause.get().cause() == SourceHealth.Cause.BLOCKLISTED) {
       SmtpReply reply =
           SmtpReply.of(451, "4.7.1", "All sources are blocklisted: " + pause.get().reply().text());
-      deferBlocklisted(waiting, reply, route, outcomes);
+      deferBlocklisted(waiting, reply, route);
     } else {
       SmtpReply reply = pause.get().reply();
       if (site.refusedBy().isEmpty()) {
-        waiting = handovers.handOver(site.name(), waiting, reply, nowNanos, outcomes);
+        waiting = handovers.handOver(site.name(), waiting, reply);
       }
-      defer(site, waiting, reply, route, outcomes);
+      defer(site, waiting, reply, route);
     }
   }
 
@@ -307,16 +278,15 @@ final class SiteFailures {
    * Ends claims because all sources of this node are blocklisted. Another node tries, if one has
    * sources that were not tried; the other claims are deferred.
    */
-  void deferBlocklisted(
-      List<ActiveClaim> claims, SmtpReply reply, AttemptRoute route, PendingOutcomes outcomes) {
+  void deferBlocklisted(List<ActiveClaim> claims, SmtpReply reply, AttemptRoute route) {
     List<ActiveClaim> left = new ArrayList<>(claims.size());
     for (ActiveClaim claim : claims) {
-      if (sites.affinity().otherNodeMayTry(claim.claim())) {
-        outcomes.unfit(claim);
+      if (zone.sites().affinity().otherNodeMayTry(claim.claim())) {
+        events.outcomes().unfit(claim);
       } else {
         left.add(claim);
       }
     }
-    outcomes.deferred(left, reply, route);
+    events.outcomes().deferred(left, reply, route);
   }
 }

@@ -1,94 +1,73 @@
 package io.mailraft.delivery.schedule;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Schedule of the next review of each site of a zone: a heap and a single timer for any number of
  * sites. Guarded by the zone's lock.
  */
 final class SiteReviewTimer {
-  /** Maximum number of sites that are reviewed while the lock is held once. */
-  static final int SITES_PER_RUN_MAX = 256;
+  /** Maximum number of sites that are reviewed in one event. The next one follows at once. */
+  private static final int SITES_PER_RUN_MAX = 256;
 
   private record Item(long atNanos, Site site) {}
 
-  private record Timer(long atNanos, Future<?> future) {}
-
-  private final ScheduledExecutorService executor;
-  private final Runnable due;
+  private final ZoneEvents events;
+  private final Consumer<List<Site>> reviewer;
   private final PriorityQueue<Item> items =
       new PriorityQueue<>((a, b) -> Long.signum(a.atNanos() - b.atNanos()));
-  private Optional<Timer> timer = Optional.empty();
-  private boolean closed;
 
-  /**
-   * @param due called when a review is due; must take the zone's lock and call {@link #take}
-   */
-  SiteReviewTimer(ScheduledExecutorService executor, Runnable due) {
-    this.executor = executor;
-    this.due = due;
+  /** Time of the next review of each site. Items with another time are outdated. */
+  private final Map<Site, Long> dueNanos = new HashMap<>();
+
+  /** Time for which the timer runs. Timers with another time are outdated. */
+  private Optional<Long> timerNanos = Optional.empty();
+
+  SiteReviewTimer(ZoneEvents events, Consumer<List<Site>> reviewer) {
+    this.events = events;
+    this.reviewer = reviewer;
   }
 
   /** Schedules a review at a time of the monotonic clock, unless an earlier one is scheduled. */
   void at(Site site, long atNanos) {
-    if (closed || (site.reviewNanos.isPresent() && site.reviewNanos.get() - atNanos <= 0)) {
-      return;
+    Long due = dueNanos.get(site);
+    if (due == null || due - atNanos > 0) {
+      dueNanos.put(site, atNanos);
+      items.add(new Item(atNanos, site));
+      arm();
     }
-    site.reviewNanos = Optional.of(atNanos);
-    items.add(new Item(atNanos, site));
-    arm();
   }
 
   private void arm() {
     Item first = items.peek();
-    if (first == null || (timer.isPresent() && timer.get().atNanos() - first.atNanos() <= 0)) {
+    if (first != null && timerNanos.filter(at -> at - first.atNanos() <= 0).isEmpty()) {
+      long atNanos = first.atNanos();
+      timerNanos = Optional.of(atNanos);
+      events.after(atNanos - events.now(), () -> onTimer(atNanos));
+    }
+  }
+
+  private void onTimer(long atNanos) {
+    if (!timerNanos.equals(Optional.of(atNanos))) {
       return;
     }
-    disarm();
-    long nanos = Math.max(0, first.atNanos() - System.nanoTime());
-    timer =
-        Optional.of(
-            new Timer(first.atNanos(), executor.schedule(due, nanos, TimeUnit.NANOSECONDS)));
-  }
-
-  private void disarm() {
-    timer.ifPresent(last -> last.future().cancel(false));
-    timer = Optional.empty();
-  }
-
-  /**
-   * Returns the sites that are due, at most {@link #SITES_PER_RUN_MAX}. The timer fires again at
-   * once for the others.
-   */
-  List<Site> take(long nowNanos) {
-    disarm();
+    timerNanos = Optional.empty();
     List<Site> sites = new ArrayList<>();
     while (sites.size() < SITES_PER_RUN_MAX
         && !items.isEmpty()
-        && nowNanos - items.element().atNanos() >= 0) {
+        && events.now() - items.element().atNanos() >= 0) {
       Item item = items.remove();
-      // An item is outdated if the site has been rescheduled since.
-      if (item.site().reviewNanos.filter(at -> at == item.atNanos()).isPresent()) {
-        item.site().reviewNanos = Optional.empty();
+      if (dueNanos.remove(item.site(), item.atNanos())) {
         sites.add(item.site());
       }
     }
-    if (!closed) {
-      arm();
-    }
-    return sites;
-  }
-
-  /** Cancels all reviews. */
-  void close() {
-    closed = true;
-    items.clear();
-    disarm();
+    arm();
+    reviewer.accept(sites);
   }
 }

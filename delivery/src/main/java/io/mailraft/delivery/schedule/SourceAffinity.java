@@ -6,26 +6,26 @@ import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.route.SourcePool;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
-import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Assignment of claims to sources by pool hash, greylisting and warm-up. Guarded by the zone's
  * lock.
  */
 final class SourceAffinity {
-  private final SiteRegistry sites;
+  private final ZonePlan plan;
   private final SourcePool pool;
-  private final SendPermitQueues queues;
+  private final SiteSources sources;
 
-  SourceAffinity(SiteRegistry sites, SourcePool pool, SendPermitQueues queues) {
-    this.sites = sites;
-    this.pool = pool;
-    this.queues = queues;
+  SourceAffinity(ZonePlan plan, SiteSources sources) {
+    this.plan = plan;
+    this.pool = plan.pool();
+    this.sources = sources;
   }
 
   private ZonePool.PoolHash hash() {
-    return sites.plan().config().pool().hash();
+    return plan.config().pool().hash();
   }
 
   private static String sender(Claim claim) {
@@ -61,9 +61,9 @@ final class SourceAffinity {
   }
 
   /** Returns the source to which a claim is pinned; empty if it may use any source. */
-  Optional<SiteSource> pin(Site site, ActiveClaim activeClaim, long nowNanos) {
+  Optional<SiteSource> pin(Site site, ActiveClaim activeClaim) {
     if (!activeClaim.refusedSources().isEmpty()) {
-      return otherSource(site, activeClaim, nowNanos);
+      return otherSource(site, activeClaim);
     }
     Claim claim = activeClaim.claim();
     ZonePool.PoolHash hash = hash();
@@ -71,65 +71,27 @@ final class SourceAffinity {
         || (hash == ZonePool.PoolHash.NONE && claim.lastSource().isEmpty())) {
       return Optional.empty();
     }
-    Optional<SiteSource> last =
-        claim
-            .lastSource()
-            .flatMap(pool::named)
-            .map(source -> sites.siteSource(site, source))
-            .filter(siteSource -> eligible(siteSource, nowNanos));
-    if (last.isPresent()) {
-      return last;
-    }
-    return switch (hash) {
-      case NONE -> Optional.empty();
-      case SENDER -> preferred(site, sender(claim), nowNanos);
-      case RECIPIENT_DOMAIN -> preferred(site, claim.domain(), nowNanos);
-    };
+    Predicate<Source> eligible = source -> sources.eligible(site, source);
+    Optional<String> key =
+        switch (hash) {
+          case NONE -> Optional.empty();
+          case SENDER -> Optional.of(sender(claim));
+          case RECIPIENT_DOMAIN -> Optional.of(claim.domain());
+        };
+    return claim
+        .lastSource()
+        .flatMap(pool::named)
+        .filter(eligible)
+        .or(() -> key.flatMap(one -> pool.preferred(one, eligible)))
+        .map(source -> sources.of(site, source));
   }
 
   /** Returns a source from which a claim was not refused yet; empty if there is none. */
-  Optional<SiteSource> otherSource(Site site, ActiveClaim activeClaim, long nowNanos) {
+  Optional<SiteSource> otherSource(Site site, ActiveClaim activeClaim) {
     return pool.sources().stream()
-        .filter(source -> !activeClaim.refusedSources().contains(source))
-        .map(source -> sites.siteSource(site, source))
-        .filter(siteSource -> eligible(siteSource, nowNanos))
-        .findFirst();
-  }
-
-  private Optional<SiteSource> preferred(Site site, String key, long nowNanos) {
-    for (Source source : pool.ranked(key)) {
-      SiteSource siteSource = sites.siteSource(site, source);
-      if (eligible(siteSource, nowNanos)) {
-        return Optional.of(siteSource);
-      }
-    }
-    return Optional.empty();
-  }
-
-  /**
-   * Returns whether claims can be pinned to a source: it is usable and has sends left for the day.
-   */
-  boolean eligible(SiteSource siteSource, long nowNanos) {
-    return siteSource.usable(nowNanos) && !dailySendsExhausted(siteSource);
-  }
-
-  /** Returns whether the warm-up of a source has no sends left for the day. */
-  private boolean dailySendsExhausted(SiteSource siteSource) {
-    return siteSource.siteLimits.warmUp().filter(queues::spent).isPresent();
-  }
-
-  /** Returns whether every usable source has exhausted its warm-up for the day. */
-  boolean warmUpExhausted(Site site, long nowNanos) {
-    boolean any = false;
-    for (Source source : pool.sources()) {
-      SiteSource siteSource = sites.siteSource(site, source);
-      if (siteSource.usable(nowNanos)) {
-        if (!dailySendsExhausted(siteSource)) {
-          return false;
-        }
-        any = true;
-      }
-    }
-    return any;
+        .filter(source ->
+            !activeClaim.refusedSources().contains(source) && sources.eligible(site, source))
+        .findFirst()
+        .map(source -> sources.of(site, source));
   }
 }

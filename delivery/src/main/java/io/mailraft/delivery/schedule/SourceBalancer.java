@@ -1,28 +1,36 @@
 package io.mailraft.delivery.schedule;
 
+import com.google.common.collect.Iterables;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.route.Source;
-import io.mailraft.delivery.route.SourcePool;
+import io.mailraft.delivery.route.SourceRotation;
+import io.mailraft.delivery.schedule.PooledConnection.State;
+import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.runtime.flow.Priority;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Distribution of the messages for a receiver over the sources of this node, by their weights.
- * Guarded by the zone's lock.
+ * Choice of the source for the next message and the next connection of a site, by the weights of
+ * the sources. Guarded by the zone's lock.
  *
  * <p>Of the idle connections, that of the source that is furthest behind its share takes the next
  * message. If a source is several messages behind and has no free connection, another source leaves
  * the mail to it. The scheduler then opens a connection, and closes the idle one if a limit is
  * reached. A source gets at most one connection above its share in this way, and none if it is
- * slow.
+ * slow. Only the sources with state at the site compete, and the next two of the rotation.
  */
 final class SourceBalancer {
   /**
@@ -30,11 +38,8 @@ final class SourceBalancer {
    */
   private static final int NEW_CONNECTION_LAG = 6;
 
-  /** Longest time for which mail waits for a source although another one could take it. */
-  static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  /** Time for which no mail waits for a source that was too late. */
-  private static final long PASSED_OVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** Sources without a connection that compete for the next one. */
+  private static final int CANDIDATES = 2;
 
   /** A source is slow if its transactions take this many times as long, plus the margin. */
   private static final int SLOW_FACTOR = 3;
@@ -47,72 +52,161 @@ final class SourceBalancer {
    * @param share its part of the weights, 0 to 1
    * @param owed messages by which it is behind
    */
-  private record Position(SiteSource siteSource, double share, double owed) {
+  private record Position(SiteSource siteSource, double share, int owed) {
     /** Returns whether the source has at most its share of the connections. */
     boolean lacksConnections() {
-      return siteSource.connections() <= share * siteSource.site().connections();
+      return siteSource.counts().all() <= share * siteSource.site().counts().all();
     }
   }
 
-  private final SiteRegistry sites;
-  private final SourcePool pool;
+  private final ZoneEvents events;
+  private final ZonePlan plan;
+  private final SiteSources sources;
 
-  SourceBalancer(SiteRegistry sites, SourcePool pool) {
-    this.sites = sites;
-    this.pool = pool;
+  SourceBalancer(ZoneEvents events, ZonePlan plan, SiteSources sources) {
+    this.events = events;
+    this.plan = plan;
+    this.sources = sources;
   }
 
-  private static String receiver(Site site) {
-    return site.receiver.isEmpty() ? site.name() : site.receiver;
+  private List<SourceRotation> rotations(Site site) {
+    return plan.pool().sources().size() > 1 && sources.anyEligible(site)
+        ? plan.pool().rotations()
+        : List.of();
   }
 
-  private Map<Source, Double> weights(Site site, long nowNanos) {
-    return pool.weights(
-        source -> sites.affinity().eligible(sites.siteSource(site, source), nowNanos));
+  private static boolean hasNoConnection(Site site, Source source) {
+    return site.source(source).filter(known -> known.counts().all() > 0).isEmpty();
   }
 
   /** Returns the sources that share the mail now, the one that is furthest behind first. */
-  private List<Position> positions(Site site, long nowNanos) {
-    if (pool.sources().size() <= 1) {
-      return List.of();
-    }
-    Map<Source, Double> weights = weights(site, nowNanos);
-    if (weights.isEmpty()) {
-      return List.of();
-    }
-    double total = weights.values().stream().mapToDouble(Double::doubleValue).sum();
-    return pool.shares().owed(receiver(site), weights).entrySet().stream()
-        .map(each ->
+  private List<Position> positions(Site site) {
+    for (SourceRotation rotation : rotations(site)) {
+      SourceRotation.Credits credits = rotation.at(site.destination().receiver());
+      var _ =
+          credits.next(
+              CANDIDATES, one -> hasNoConnection(site, one), one -> sources.eligible(site, one));
+      List<SiteSource> sharing = new ArrayList<>();
+      double total = rotation.totalWeight();
+      for (SiteSource each : site.sources()) {
+        if (rotation.weight(each.source()) > 0 && sources.eligible(each)) {
+          sharing.add(each);
+        } else {
+          total -= rotation.weight(each.source());
+        }
+      }
+      List<Position> positions = new ArrayList<>(sharing.size());
+      for (SiteSource each : sharing) {
+        positions.add(
             new Position(
-                sites.siteSource(site, each.getKey()),
-                weights.getOrDefault(each.getKey(), 0.0) / total,
-                each.getValue()))
-        .sorted(Comparator.comparingDouble(Position::owed).reversed())
-        .toList();
+                each, rotation.weight(each.source()) / total, credits.owed(each.source())));
+      }
+      if (!positions.isEmpty()) {
+        return positions.stream()
+            .sorted(Comparator.comparingInt(Position::owed).reversed())
+            .toList();
+      }
+    }
+    return List.of();
   }
 
   /** Counts a transaction that begins. */
-  void onSent(SiteSource from, long nowNanos) {
-    if (pool.sources().size() > 1) {
-      Site site = from.site();
-      pool.shares().count(receiver(site), from.source(), weights(site, nowNanos), 0);
-      for (SiteSource each : site.siteSources().values()) {
-        if (each == from || !isPassedOver(each, nowNanos)) {
-          each.awaitedUntilNanos = Optional.empty();
+  void onSent(SiteSource from) {
+    Site site = from.site();
+    if (plan.config().pool().hash() == ZonePool.PoolHash.NONE) {
+      for (SourceRotation rotation : rotations(site)) {
+        if (rotation.weight(from.source()) > 0) {
+          rotation
+              .at(site.destination().receiver())
+              .count(from.source(), one -> sources.eligible(site, one));
         }
+      }
+    }
+    for (SiteSource each : site.sources()) {
+      if (each == from || !each.isPassedOver(events.now())) {
+        each.endAwait();
       }
     }
   }
 
   /** Returns the sources of a site in the order in which their idle connections get mail. */
-  Iterable<SiteSource> inTurn(Site site, long nowNanos) {
-    if (site.siteSources().size() <= 1 || site.busy() == site.connections() || !site.hasWaiting()) {
-      return site.siteSources().values();
+  Iterable<SiteSource> inTurn(Site site) {
+    if (site.sources().size() <= 1 || site.counts().of(State.IDLE) <= 1) {
+      return site.sources();
     }
     Set<SiteSource> all = new LinkedHashSet<>();
-    positions(site, nowNanos).forEach(position -> all.add(position.siteSource()));
-    all.addAll(site.siteSources().values());
+    positions(site).forEach(position -> all.add(position.siteSource()));
+    all.addAll(site.sources());
     return all;
+  }
+
+  /**
+   * Returns the source of the site's next connection; empty if another connection would not help.
+   * There must be more waiting messages than connections that are about to take one. A site starts
+   * with one connection. Further ones are opened only for as many as have shown that the site
+   * works, so a site that hangs never uses many. If the site has reached its maximum, an idle
+   * connection from another source must close first.
+   *
+   * @param spare whether the zone has free connections for sends whose permits are not available
+   *     yet
+   */
+  Optional<SiteSource> choose(Site site, int connectionsMax, boolean spare) {
+    return choose(site, connectionsMax, siteSource -> mayOpen(siteSource, spare));
+  }
+
+  /** Returns whether another connection would help and permits for it may be available. */
+  boolean wantsMore(Site site, int connectionsMax) {
+    return choose(site, connectionsMax, one -> fits(one) && !one.blocked()).isPresent();
+  }
+
+  private Optional<SiteSource> choose(
+      Site site, int connectionsMax, Predicate<SiteSource> mayOpen) {
+    ConnectionCounts counts = site.counts();
+    int hanging = hangingAttempts(site);
+    if (site.messages() <= counts.taking() - hanging
+        || counts.busy() >= connectionsMax
+        || counts.unproven() - hanging >= Math.max(1, counts.proven())
+        || site.held(events.now()).isPresent()) {
+      return Optional.empty();
+    }
+    for (SiteSource each : site.sources()) {
+      if (each.pinned().messages() > each.counts().taking() && mayOpen.test(each)) {
+        return Optional.of(each);
+      }
+    }
+    return site.shared().messages() <= counts.taking() - hanging
+        ? Optional.empty()
+        : forSharedMail(site, mayOpen);
+  }
+
+  /** Returns whether a source can have one more connection, apart from send permits. */
+  private boolean fits(SiteSource siteSource) {
+    return siteSource.usable(events.now())
+        && siteSource.hasRoomForConnection(events.now())
+        && siteSource.reachedLimit().isEmpty();
+  }
+
+  /**
+   * Returns whether a connection may be opened. If permits are missing, the site waits in the
+   * permit queue. The very first connection is opened while permits are requested.
+   */
+  private boolean mayOpen(SiteSource siteSource, boolean spare) {
+    if (!fits(siteSource)) {
+      return false;
+    }
+    Optional<SendPermitQueue.Entry> missing =
+        siteSource.permitEntry().filter(entry -> !entry.ready());
+    if (missing.isEmpty()) {
+      return true;
+    }
+    if (!missing.get().waits()) {
+      siteSource.site().awaitPermits(missing.get());
+    }
+    // A source in warm-up gets a connection although others exist. Otherwise all mail would use
+    // those.
+    boolean alone = siteSource.site().counts().all() == 0;
+    boolean first = !siteSource.wasOpened() && (alone || siteSource.source().warmsUp());
+    return spare && (first || (alone && siteSource.keepsConnectionReady(events.now())));
   }
 
   /**
@@ -120,55 +214,77 @@ final class SourceBalancer {
    *
    * @param mayOpen whether a source can have another connection; is asked for each source
    */
-  Optional<SiteSource> forConnection(Site site, Predicate<SiteSource> mayOpen, long nowNanos) {
-    List<SiteSource> fit =
-        pool.sources().stream()
-            .map(source -> sites.siteSource(site, source))
+  private Optional<SiteSource> forSharedMail(Site site, Predicate<SiteSource> mayOpen) {
+    List<Position> positions = positions(site);
+    SequencedSet<SiteSource> fit =
+        site.sources().stream()
             .filter(mayOpen)
-            .toList();
-    List<Position> positions = fit.isEmpty() ? List.of() : positions(site, nowNanos);
+            .collect(Collectors.toCollection(LinkedHashSet::new));
     if (positions.stream().noneMatch(position -> fit.contains(position.siteSource()))) {
-      return fit.stream().findFirst();
+      return fit.isEmpty()
+          ? further(site).filter(mayOpen).findFirst()
+          : Optional.of(fit.getFirst());
     }
-    return positions.stream()
-        .filter(one -> fit.contains(one.siteSource()) && one.siteSource().idle().isEmpty())
-        // Otherwise it would take the place under the limit that the other source waits for.
-        .filter(one ->
-            positions.stream()
-                .takeWhile(other -> !other.equals(one))
-                .noneMatch(other -> waitsUnderSameLimit(other.siteSource(), one.siteSource())))
+    List<Position> allowed = new ArrayList<>();
+    Set<String> awaited = new HashSet<>();
+    for (Position position : positions) {
+      SiteSource one = position.siteSource();
+      // Otherwise it would take the place under the limit that a source before it waits for.
+      if (fit.contains(one) && one.idle().isEmpty() && !countsUnder(one, awaited)) {
+        allowed.add(position);
+      }
+      one.reachedLimit().ifPresent(limit -> awaited.add(limit.counter()));
+    }
+    Predicate<SiteSource> isSlow = slowSources(site);
+    return allowed.stream()
         .min(
-            Comparator.<Position, Boolean>comparing(one -> isSlow(one.siteSource(), nowNanos))
+            Comparator.<Position, Boolean>comparing(one -> isSlow.test(one.siteSource()))
                 .thenComparing(one -> !one.lacksConnections()))
         .map(Position::siteSource);
+  }
+
+  /**
+   * Returns sources that may have room although those of the site have none: IPv4 sources in a zone
+   * that prefers IPv6, and any others if each source has its own limits.
+   */
+  private Stream<SiteSource> further(Site site) {
+    boolean isBySource = sources.mayNeedMore(site);
+    Predicate<Source> wanted =
+        one -> isBySource ? site.source(one).isEmpty() : hasNoConnection(site, one);
+    return rotations(site).stream()
+        .skip(isBySource ? 0 : 1)
+        .flatMap(rotation ->
+            rotation
+                .at(site.destination().receiver())
+                .next(CANDIDATES, wanted, one -> sources.eligible(site, one))
+                .stream())
+        .map(source -> sources.of(site, source));
   }
 
   /**
    * Returns the connection attempts that hang although another source has lately reached the site.
    * They say nothing about the site, so they must not prevent connections from other sources.
    */
-  static int hangingAttempts(Site site, long nowNanos) {
-    if (site.opening == 0 || site.siteSources().size() <= 1) {
+  private int hangingAttempts(Site site) {
+    if (site.counts().opening() == 0) {
       return 0;
     }
     int hanging = 0;
     boolean otherWorks = false;
-    for (SiteSource each : site.siteSources().values()) {
-      if (each.connected == 0 && each.opening > 0) {
-        hanging += nowNanos - each.firstOpeningNanos >= PATIENCE_NANOS ? each.opening : 0;
+    for (SiteSource each : site.sources()) {
+      if (each.counts().connected() == 0 && each.counts().opening() > 0) {
+        hanging += each.hangs(events.now()) ? each.counts().opening() : 0;
       } else {
-        otherWorks |= each.health().isTested(nowNanos);
+        otherWorks |= each.health().isTested(events.now());
       }
     }
     return otherWorks ? hanging : 0;
   }
 
-  private static boolean waitsUnderSameLimit(SiteSource waiting, SiteSource other) {
-    return waiting.full.isPresent()
-        && Stream.concat(
-                other.siteLimits.caps().stream(),
-                other.charges().stream().flatMap(charge -> charge.caps().stream()))
-            .anyMatch(cap -> cap.counter().equals(waiting.full.get()));
+  private static boolean countsUnder(SiteSource siteSource, Set<String> limits) {
+    return !limits.isEmpty()
+        && Stream.concat(siteSource.limits().caps().stream(), siteSource.chargedCaps())
+            .anyMatch(cap -> limits.contains(cap.counter()));
   }
 
   /**
@@ -176,28 +292,29 @@ final class SourceBalancer {
    *
    * @param review receives the time at which the mail stops to wait for that source
    */
-  boolean leavesMail(PooledConnection pooled, long nowNanos, LongConsumer review) {
+  boolean leavesMail(PooledConnection pooled, LongConsumer review) {
     SiteSource own = pooled.siteSource();
     Site site = own.site();
     if (site.shared().isEmpty() || !own.pinned().isEmpty() || own.blocked()) {
       return false;
     }
-    List<Position> positions = positions(site, nowNanos);
-    Optional<Position> ownPosition =
-        positions.stream().filter(one -> one.siteSource() == own).findFirst();
-    if (ownPosition.isEmpty()) {
-      return false;
-    }
-    for (Position position : positions.subList(0, positions.indexOf(ownPosition.get()))) {
+    List<Position> positions = positions(site);
+    int rank = Iterables.indexOf(positions, one -> one.siteSource() == own);
+    for (Position position : positions.subList(0, Math.max(0, rank))) {
       SiteSource other = position.siteSource();
       if (!other.blocked()
-          && (!other.idle().isEmpty() || site.shared().messages() <= other.activated)) {
+          && (!other.idle().isEmpty()
+              || site.shared().messages() <= other.counts().of(State.WAKING))) {
         return true;
       }
-      if (position.owed() - ownPosition.get().owed() > NEW_CONNECTION_LAG
-          && !isPassedOver(other, nowNanos)
-          && isWorthWaiting(position, pooled, nowNanos)) {
-        await(other, nowNanos, review);
+      if (position.owed() - positions.get(rank).owed() > NEW_CONNECTION_LAG
+          && !other.isPassedOver(events.now())
+          && isWorthWaiting(position, pooled)) {
+        review.accept(other.await(events.now()));
+        other
+            .permitEntry()
+            .filter(entry -> entry.blocked() && !entry.waits())
+            .ifPresent(site::awaitPermits);
         return true;
       }
     }
@@ -205,57 +322,46 @@ final class SourceBalancer {
   }
 
   /** Returns whether a source can soon take mail, without a loss of throughput. */
-  private boolean isWorthWaiting(Position position, PooledConnection free, long nowNanos) {
+  private boolean isWorthWaiting(Position position, PooledConnection free) {
     SiteSource other = position.siteSource();
     Site site = other.site();
     boolean mayOpen =
         position.lacksConnections()
-            && other.hasRoomForConnection(nowNanos)
-            && (other.full.isEmpty() || waitsUnderSameLimit(other, free.siteSource()));
+            && other.hasRoomForConnection(events.now())
+            && other
+                .reachedLimit()
+                .filter(limit -> !countsUnder(free.siteSource(), Set.of(limit.counter())))
+                .isEmpty();
     // A warm-up gets its permits in small parts, so the last messages of a burst wait for them.
-    if (other.siteLimits.warmUp().isPresent()
+    if (other.source().warmsUp()
         && site.shared().messages() * (1 - position.share()) <= position.owed()
         && site.highestPriority() != Priority.HIGH) {
-      return mayOpen || other.connections() > 0;
+      return mayOpen || other.counts().all() > 0;
     }
     if (site.shared().messages() == 1) {
-      return mayOpen || other.opening > 0 || !other.idle().isEmpty();
+      return mayOpen || other.counts().opening() > 0 || !other.idle().isEmpty();
     }
     // One free connection makes room for the new one.
     int othersFree =
-        site.connections()
-            - site.busy()
-            + site.leaving
-            - (free.siteSource().idle().contains(free) ? 1 : 0);
-    return mayOpen && othersFree == 0 && !other.blocked() && !isSlow(other, nowNanos);
+        site.counts().of(State.IDLE)
+            + site.counts().of(State.CLOSING)
+            - (free.state() == State.IDLE ? 1 : 0);
+    return mayOpen && othersFree == 0 && !other.blocked() && !slowSources(site).test(other);
   }
 
-  private static void await(SiteSource other, long nowNanos, LongConsumer review) {
-    long until =
-        other.awaitedUntilNanos.filter(end -> nowNanos - end < 0).orElse(nowNanos + PATIENCE_NANOS);
-    other.awaitedUntilNanos = Optional.of(until);
-    review.accept(until);
-    other
-        .permitEntry
-        .filter(entry -> entry.blocked() && !entry.waits())
-        .ifPresent(other.site()::awaitPermits);
-  }
-
-  private static boolean isPassedOver(SiteSource siteSource, long nowNanos) {
-    return siteSource
-        .awaitedUntilNanos
-        .filter(end -> nowNanos - end >= 0 && nowNanos - end < PASSED_OVER_NANOS)
-        .isPresent();
-  }
-
-  /** Returns whether a source would keep connections from faster sources while mail waits. */
-  private static boolean isSlow(SiteSource siteSource, long nowNanos) {
-    long nanos = siteSource.transactionTime().nanos(nowNanos);
-    return nanos > SLOW_MARGIN_NANOS
-        && siteSource.site().messages() > 1
-        && siteSource.site().siteSources().values().stream()
-            .filter(other -> other.transactionTime().isMeasured(nowNanos))
-            .anyMatch(other ->
-                nanos > SLOW_FACTOR * other.transactionTime().nanos(nowNanos) + SLOW_MARGIN_NANOS);
+  /** Selects the sources that would keep connections from faster sources while mail waits. */
+  private Predicate<SiteSource> slowSources(Site site) {
+    long now = events.now();
+    OptionalLong fastest =
+        site.sources().stream()
+            .map(SiteSource::transactionTime)
+            .filter(time -> time.isMeasured(now))
+            .mapToLong(time -> time.nanos(now))
+            .min();
+    return fastest.isEmpty() || site.messages() <= 1
+        ? _ -> false
+        : one ->
+            one.transactionTime().nanos(now)
+                > SLOW_FACTOR * fastest.getAsLong() + SLOW_MARGIN_NANOS;
   }
 }

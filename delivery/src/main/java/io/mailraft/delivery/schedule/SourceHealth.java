@@ -4,8 +4,8 @@ import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 
 /**
  * Health of one source at one site, shared by all zones. A source is paused if the site does not
@@ -109,7 +109,8 @@ final class SourceHealth {
    *
    * @param isLast whether the site has no other usable source
    */
-  synchronized void dead(SmtpReply reply, String host, boolean isLast, long nowNanos) {
+  synchronized void dead(
+      SmtpReply reply, String host, boolean isLast, long nowNanos, RandomGenerator random) {
     onSilence();
     if (activePause(nowNanos).isPresent()) {
       return;
@@ -130,7 +131,7 @@ final class SourceHealth {
       least =
           Math.max(least, BACKOFF_MIN.toNanos()); // Providers lock accounts after failed logins.
     }
-    long nanos = (long) (least * (1 + JITTER * ThreadLocalRandom.current().nextDouble()));
+    long nanos = (long) (least * (1 + JITTER * random.nextDouble()));
     lastPause = Optional.of(new Pause(Cause.DEAD, nowNanos + nanos, since, reply, host));
   }
 

@@ -4,15 +4,12 @@ import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.LeaseCheck;
 import io.mailraft.delivery.ReturnPaths;
-import io.mailraft.delivery.outcome.PendingOutcomes;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.LearnedLimits;
-import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.mail.smtp.SmtpReply;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,23 +27,18 @@ final class TransactionPlanner {
 
   static final SmtpReply TOO_LATE = SmtpReply.of(451, "4.4.7", "Not delivered in time (deliverBy)");
 
-  private final SiteRegistry sites;
-  private final DomainClaimLimiter claimLimiter;
+  private final ZoneState zone;
+  private final ZoneEvents events;
   private final LeaseCheck lease;
   private final LearnedLimits limits;
   private final ReturnPaths returnPaths;
 
-  TransactionPlanner(
-      SiteRegistry sites,
-      DomainClaimLimiter claimLimiter,
-      LeaseCheck lease,
-      LearnedLimits limits,
-      ReturnPaths returnPaths) {
-    this.sites = sites;
-    this.claimLimiter = claimLimiter;
-    this.lease = lease;
-    this.limits = limits;
-    this.returnPaths = returnPaths;
+  TransactionPlanner(ZoneState zone) {
+    this.zone = zone;
+    this.events = zone.events();
+    this.lease = zone.resources().transactionContext().lease();
+    this.limits = zone.resources().transactionContext().limits();
+    this.returnPaths = zone.resources().transactionContext().returnPaths();
   }
 
   boolean alive(ActiveClaim activeClaim) {
@@ -57,7 +49,7 @@ final class TransactionPlanner {
    * Returns the recipients of the next transaction, which must start at once. Empty if no claims
    * wait, or if permits are missing; the site then waits in the permit queue.
    */
-  List<ActiveClaim> load(PooledConnection pooled, long nowNanos, PendingOutcomes outcomes) {
+  List<ActiveClaim> load(PooledConnection pooled) {
     Site site = pooled.site();
     int recipientsMax = site.settings().get(ReceiverKey.MAX_RECIPIENTS_PER_TRANSACTION);
     while (true) {
@@ -66,9 +58,9 @@ final class TransactionPlanner {
       if (work.isEmpty()) {
         return work;
       }
-      List<ActiveClaim> fit = fit(work, pooled, outcomes);
+      List<ActiveClaim> fit = fit(work, pooled);
       if (!fit.isEmpty()) {
-        return start(pooled, from, fit, nowNanos, outcomes);
+        return start(pooled, from, fit);
       }
     }
   }
@@ -86,38 +78,32 @@ final class TransactionPlanner {
             : limits.recipients(site.name(), first.domain(), first.messageId(), recipientsMax));
   }
 
-  private List<ActiveClaim> fit(
-      List<ActiveClaim> work, PooledConnection pooled, PendingOutcomes outcomes) {
+  private List<ActiveClaim> fit(List<ActiveClaim> work, PooledConnection pooled) {
     List<ActiveClaim> alive = new ArrayList<>(work.size());
     List<ActiveClaim> expired = new ArrayList<>(0);
     for (ActiveClaim activeClaim : work) {
       (alive(activeClaim) ? alive : expired).add(activeClaim);
     }
-    outcomes.returned(expired, LEASE_EXPIRED);
-    long now = System.nanoTime();
-    List<ActiveClaim> late =
-        alive.stream()
-            .filter(claim ->
-                claim.claim().message().timeLeft(now).filter(Duration::isNegative).isPresent())
-            .toList();
-    outcomes.deferred(late, TOO_LATE, AttemptRoute.NONE);
+    events.outcomes().returned(expired, LEASE_EXPIRED);
+    List<ActiveClaim> late = alive.stream().filter(claim -> claim.isLate(events.now())).toList();
+    events.outcomes().deferred(late, TOO_LATE, AttemptRoute.NONE);
     alive.removeAll(late);
     Optional<SmtpReply> tlsFailure = pooled.connection().tlsFailure();
     if (tlsFailure.isPresent()) {
       List<ActiveClaim> first = alive.stream().filter(ActiveClaim::isFirstAttempt).toList();
-      outcomes.deferred(first, tlsFailure.get(), pooled.connection().route());
+      events.outcomes().deferred(first, tlsFailure.get(), pooled.connection().route());
       alive.removeAll(first);
     }
     List<ActiveClaim> fit = new ArrayList<>(alive.size());
     for (ActiveClaim activeClaim : alive) {
       Optional<SmtpReply> problem = returnPaths.problem(activeClaim.claim());
       if (problem.isPresent()) {
-        outcomes.deferred(List.of(activeClaim), problem.get(), AttemptRoute.NONE);
+        events.outcomes().deferred(List.of(activeClaim), problem.get(), AttemptRoute.NONE);
         continue;
       }
-      Optional<SmtpReply> unfit = SmtpTransaction.unfit(pooled.connection(), activeClaim.claim());
+      Optional<SmtpReply> unfit = pooled.connection().unfit(activeClaim.claim());
       if (unfit.isPresent()) {
-        outcomes.refused(List.of(activeClaim), unfit.get(), pooled.connection().route());
+        events.outcomes().refused(List.of(activeClaim), unfit.get(), pooled.connection().route());
       } else {
         fit.add(activeClaim);
       }
@@ -126,18 +112,17 @@ final class TransactionPlanner {
   }
 
   private List<ActiveClaim> start(
-      PooledConnection pooled,
-      ClaimQueue from,
-      List<ActiveClaim> work,
-      long nowNanos,
-      PendingOutcomes outcomes) {
+      PooledConnection pooled, ClaimQueue from, List<ActiveClaim> work) {
     Site site = pooled.site();
     int permitted = take(pooled, work.size());
     if (permitted < work.size()) {
       from.putFirst(work.subList(permitted, work.size()));
-      wait(pooled, permitted, nowNanos);
-      outcomes.returned(
-          claimLimiter.arrived(site, List.of(), nowNanos), DomainClaimLimiter.SURPLUS);
+      wait(pooled, permitted);
+      events
+          .outcomes()
+          .returned(
+              zone.claimLimiter().arrived(site, List.of(), events.now()),
+              DomainClaimLimiter.SURPLUS);
     }
     if (permitted == 0) {
       return List.of();
@@ -147,17 +132,17 @@ final class TransactionPlanner {
   }
 
   private int take(PooledConnection pooled, int most) {
-    Optional<SendPermitQueue.Entry> permitEntry = sites.permitEntry(pooled);
-    return permitEntry.isEmpty() ? most : permitEntry.get().take(most, pooled.transactions == 0);
+    Optional<SendPermitQueue.Entry> permitEntry = zone.sources().permitEntry(pooled);
+    return permitEntry.isEmpty() ? most : permitEntry.get().take(most, pooled.transactions() == 0);
   }
 
-  private void wait(PooledConnection pooled, int permitted, long nowNanos) {
-    SendPermitQueue.Entry permitEntry = sites.permitEntry(pooled).orElseThrow();
+  private void wait(PooledConnection pooled, int permitted) {
+    SendPermitQueue.Entry permitEntry = zone.sources().permitEntry(pooled).orElseThrow();
     pooled.site().awaitPermits(permitEntry);
     SiteSource siteSource = pooled.siteSource();
-    boolean late = permitted == 0 && pooled.transactions == 0 && !pooled.ahead();
-    if (late || siteSource.readyNanos.isPresent()) {
-      sites.noteOpenedTooLate(siteSource, nowNanos);
+    boolean late = permitted == 0 && pooled.transactions() == 0 && !pooled.ahead();
+    if (late || siteSource.readyNanos().isPresent()) {
+      siteSource.onOpenedTooLate(events.now());
     }
   }
 }

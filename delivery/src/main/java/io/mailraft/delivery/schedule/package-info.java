@@ -1,12 +1,11 @@
 /**
- * Scheduling of claims and connections: waiting claims, connection limits, send permits, back-off.
+ * The scheduler: which claim gets which connection, and when. docs/internals/scheduler.md explains
+ * the algorithm.
  *
- * <p>{@link io.mailraft.delivery.schedule.Zone} owns the lock of a zone. The other classes are
- * guarded by that lock unless their comment says that they are thread-safe.
- *
- * <p>{@code ConnectionScheduler}, {@code SiteRegistry} and {@code limit.ConnectionLimits} decide
- * which site gets a connection. They have no sockets or timers, and their callers supply the time.
- * {@code ZoneConnections} carries out their decisions.
+ * <p>Each zone is a state machine whose events enter through {@code ZoneEvents}. It reaches sockets
+ * through a {@link io.mailraft.delivery.smtp.Connector}, and time through {@link
+ * io.mailraft.delivery.Timers}. The classes are guarded by the lock of their zone, unless their
+ * comment says that they are thread-safe.
  */
 @NullMarked
 package io.mailraft.delivery.schedule;

@@ -65,7 +65,7 @@ import org.slf4j.LoggerFactory;
  * preference, in random order if the preference is equal, and all their addresses, until a host
  * accepts mail. Runs on one event loop.
  */
-public final class ConnectionAttempt {
+public final class ConnectionAttempt implements Connector.Attempt {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionAttempt.class);
   private static final int ADDRESSES_MAX = 10;
   private static final int LOOKUP_MILLIS = 1000;
@@ -147,7 +147,7 @@ public final class ConnectionAttempt {
     void onDelayed();
 
     /** Called when the connection is open and its host accepts mail. */
-    void onConnected(SmtpConnection connection);
+    void onConnected(HostConnection connection);
 
     /**
      * Called when a host refuses the connection, before the attempt continues or fails.
@@ -396,16 +396,13 @@ public final class ConnectionAttempt {
             SmtpReply.of(451, "4.4.5", "The connection limit for " + host + " is reached"), host));
   }
 
-  /** Returns the progress of the attempt. Thread-safe. */
+  @Override
   public Progress progress() {
     return progress;
   }
 
-  /**
-   * Returns the local address of the last connection; empty if no host was connected. Called on the
-   * event loop.
-   */
-  public Optional<String> localAddress() {
+  @Override
+  public Optional<String> connectedFrom() {
     return connection.map(last -> last.localAddress());
   }
 
@@ -546,7 +543,7 @@ public final class ConnectionAttempt {
     listener.onFailed(failure, why.reply(), why.host());
   }
 
-  /** Ends the attempt without a result about the site. Returns at once. */
+  @Override
   public void giveWay() {
     loop.execute(() -> {
       if (!over) {
@@ -567,7 +564,7 @@ public final class ConnectionAttempt {
     });
   }
 
-  /** Ends the attempt without a result about the site, if its address has left the machine. */
+  @Override
   public void endIfAddressHasLeft() {
     loop.execute(() -> {
       if (channel.filter(context.sources()::hasLostAddress).isPresent()) {
@@ -585,7 +582,7 @@ public final class ConnectionAttempt {
     });
   }
 
-  /** Continues with the next address if a host has exceeded {@link #HANDSHAKE_PATIENCE}. */
+  @Override
   public void endIfSilent() {
     Progress step = progress;
     if (System.nanoTime() - step.sinceNanos() >= HANDSHAKE_PATIENCE.toNanos()) {
@@ -885,8 +882,7 @@ public final class ConnectionAttempt {
             source,
             new SmtpConnection.Peer(remote, name, settings, policy, proxy),
             new AttemptTimer(System::nanoTime, begunNanos),
-            context.classifier(),
-            context.tracer());
+            context);
     tlsFailure.ifPresent(connection::tlsFailure);
     this.connection = Optional.of(connection);
 

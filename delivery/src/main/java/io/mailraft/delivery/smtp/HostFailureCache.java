@@ -40,7 +40,7 @@ public final class HostFailureCache {
   }
 
   /** Records a failure that concerns one site. */
-  public void markSlow(Source source, InetSocketAddress host, String site) {
+  void markSlow(Source source, InetSocketAddress host, String site) {
     slow.put(new Key(source.text(), host, site), true);
   }
 

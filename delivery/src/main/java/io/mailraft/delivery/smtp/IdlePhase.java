@@ -8,8 +8,7 @@ import java.util.function.BooleanSupplier;
  *
  * @param staysOpen whether the connection stays open when the idle timeout is over
  */
-public record IdlePhase(SmtpConnection connection, BooleanSupplier staysOpen)
-    implements ConnectionPhase {
+record IdlePhase(SmtpConnection connection, BooleanSupplier staysOpen) implements ConnectionPhase {
   @Override
   public String awaits() {
     return "work";

@@ -2,15 +2,15 @@ package io.mailraft.delivery.smtp;
 
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReceiverSettings;
+import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.proxy.ProxyClient;
 import io.mailraft.delivery.proxy.ProxyException;
 import io.mailraft.delivery.reply.Classification;
-import io.mailraft.delivery.reply.ReplyClassifier;
 import io.mailraft.delivery.route.HostAddressResolver;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.tls.CertificateProblem;
 import io.mailraft.delivery.tls.TlsPolicy;
-import io.mailraft.delivery.trace.ConversationTracer;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * it. To save work on fast connections, the timer is rescheduled only if the new deadline is
  * earlier, or when the timer fires before the deadline.
  */
-public final class SmtpConnection extends ChannelInboundHandlerAdapter {
+public final class SmtpConnection extends ChannelInboundHandlerAdapter implements HostConnection {
   /** Estimate for a connection and its claims. */
   public static final long HEAP_BYTES = 16 << 10;
 
@@ -64,8 +65,8 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   private final ReceiverSettings settings;
   private final TlsPolicy tlsPolicy;
   private final Optional<ProxyClient> proxy;
-  private final ReplyClassifier classifier;
-  private final ConversationTracer tracer;
+  private final Source origin;
+  private final ConnectionAttempt.Context shared;
   private ConnectionPhase phase;
   private EhloCapabilities capabilities = EhloCapabilities.NONE;
   private boolean encrypted;
@@ -100,10 +101,9 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
       Source origin,
       Peer peer,
       AttemptTimer attemptTimer,
-      ReplyClassifier classifier,
-      ConversationTracer tracer) {
-    this.tracer = tracer;
-    this.classifier = classifier;
+      ConnectionAttempt.Context shared) {
+    this.shared = shared;
+    this.origin = origin;
     this.tlsPolicy = peer.tlsPolicy();
     this.channel = channel;
     this.decoder = decoder;
@@ -125,8 +125,8 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Returns the category and action of a refusal of this host. */
-  public Classification classify(SmtpReply reply) {
-    return classifier.classify(hostName, reply);
+  Classification classify(SmtpReply reply) {
+    return shared.classifier().classify(hostName, reply);
   }
 
   /** Returns the names by which a reply can refer to the source. */
@@ -134,11 +134,11 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     return sourceNames;
   }
 
-  public Channel channel() {
+  Channel channel() {
     return channel;
   }
 
-  public EventLoop loop() {
+  EventLoop loop() {
     return channel.eventLoop();
   }
 
@@ -146,6 +146,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     return settings;
   }
 
+  @Override
   public InetSocketAddress remote() {
     return remote;
   }
@@ -159,12 +160,12 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     return proxy.map(client -> " through " + client).orElse("");
   }
 
-  /** Returns the local address, or that from which the proxy has connected. */
+  @Override
   public String localAddress() {
     return localAddress;
   }
 
-  /** Returns the source and the remote address, and details of the current transaction. */
+  @Override
   public AttemptRoute route() {
     return new AttemptRoute(source, host, true, attemptTimer.details());
   }
@@ -183,10 +184,11 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Returns the policy that the connection satisfies. */
-  public TlsPolicy tlsPolicy() {
+  TlsPolicy tlsPolicy() {
     return tlsPolicy;
   }
 
+  @Override
   public boolean encrypted() {
     return encrypted;
   }
@@ -196,7 +198,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     return certificateRefused;
   }
 
-  /** Returns why the connection uses clear text although the host supports TLS; empty otherwise. */
+  @Override
   public Optional<SmtpReply> tlsFailure() {
     return tlsFailure;
   }
@@ -205,11 +207,12 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     tlsFailure = Optional.of(reason);
   }
 
+  @Override
   public boolean over() {
     return over;
   }
 
-  /** Returns whether the site is known to have another address. */
+  @Override
   public boolean hasAlternative() {
     return alternative;
   }
@@ -219,9 +222,68 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     otherFamily = ofOtherFamily;
   }
 
-  /** Returns whether the source can also reach the site over the other address family. */
+  @Override
   public boolean hasOtherFamily() {
     return otherFamily;
+  }
+
+  @Override
+  public boolean missesTls() {
+    TlsHistory history = shared.tlsHistory();
+    return !encrypted
+        && (tlsPolicy.use() != TlsPolicy.Use.NEVER || tlsFailure.isPresent())
+        && (history.isRequired(remote)
+            || (tlsFailure.isPresent()
+                && history.failure(remote, hostName, tlsPolicy.check()).isEmpty()));
+  }
+
+  @Override
+  public boolean hasLostAddress() {
+    return shared.sources().hasLostAddress(channel);
+  }
+
+  @Override
+  public Optional<SmtpReply> unfit(Claim claim) {
+    MessageMetadata message = claim.message();
+    if (!capabilities.smtpUtf8() && message.needsSmtpUtf8(claim.recipient())) {
+      return Optional.of(SmtpReply.of(553, "5.6.7", "Host " + host + " does not support SMTPUTF8"));
+    }
+    long most = capabilities.sizeMax();
+    return most > 0 && message.bodyBytes() > most
+        ? Optional.of(
+            SmtpReply.of(552, "5.3.4", "Host " + host + " accepts at most " + most + " bytes"))
+        : Optional.empty();
+  }
+
+  @Override
+  public void avoidHost(String site) {
+    shared.failures().markSlow(origin, remote, site);
+  }
+
+  @Override
+  public void requireTls() {
+    shared.tlsHistory().onRequired(remote);
+  }
+
+  @Override
+  public void whenClosed(Runnable task) {
+    channel.closeFuture().addListener(_ -> task.run());
+  }
+
+  @Override
+  public <R extends Recipient> Transaction<R> transaction(
+      String site,
+      SmtpTransaction.Listener<R> listener,
+      SmtpTransaction.Context context,
+      List<R> recipients,
+      boolean reused) {
+    return new SmtpTransaction<>(this, site, listener, context, recipients, reused);
+  }
+
+  @Override
+  public void idle(Duration timeout, BooleanSupplier staysOpen) {
+    enter(new IdlePhase(this, staysOpen));
+    deadline(timeout);
   }
 
   /** Returns the number of MAIL commands that the host has accepted. */
@@ -243,7 +305,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     return readySinceNanos;
   }
 
-  public void enter(ConnectionPhase next) {
+  void enter(ConnectionPhase next) {
     phase = next;
   }
 
@@ -281,7 +343,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
    * @param state what a trace that joins now has missed
    */
   void joinTraces(String state) {
-    tracer.join(channel, this, hostName, remote, source, state);
+    shared.tracer().join(channel, this, hostName, remote, source, state);
   }
 
   /** Returns whether all received data has been processed. */
@@ -306,7 +368,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     pipeline.addAfter(first, null, new TlsOverheadLimit());
   }
 
-  /** Closes the connection with QUIT. For the engine the connection is over at once. */
+  @Override
   public void leave() {
     if (end()) {
       phase = new CloseHandler();
@@ -316,10 +378,10 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Closes the connection because of an error. */
+  @Override
   public void lose(SmtpReply reason, boolean silent) {
     if (end()) {
-      tracer.note(channel, reason.text());
+      shared.tracer().note(channel, reason.text());
       try {
         // The phase must record a silent host before the socket closes, because the end of this
         // connection allows another one to be opened.
@@ -330,7 +392,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Runs a task on the event loop. If the task throws, the connection and its transaction end. */
+  @Override
   public void execute(Runnable task) {
     loop()
         .execute(() -> {
@@ -368,7 +430,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter {
     var _ = channel.close();
   }
 
-  public void deadline(Duration timeout) {
+  void deadline(Duration timeout) {
     long now = System.nanoTime();
     awaitsSinceNanos = now;
     deadlineNanos = now + timeout.toNanos();

@@ -55,7 +55,7 @@ import java.util.function.Predicate;
  * DATA temporarily, or closes the connection, the recipients are sent over another connection.
  */
 public final class SmtpTransaction<R extends Recipient>
-    implements ConnectionPhase, ContentWriter.Owner {
+    implements ConnectionPhase, ContentWriter.Owner, HostConnection.Transaction<R> {
   private static final SmtpReply LEASE_EXPIRED =
       SmtpReply.of(451, "4.3.0", "The lease expired before the message was sent");
   private static final SmtpReply UNREADABLE =
@@ -206,7 +206,7 @@ public final class SmtpTransaction<R extends Recipient>
    * @param recipients recipients of one message, at least one
    * @param reused whether the connection has carried a transaction before
    */
-  public SmtpTransaction(
+  SmtpTransaction(
       SmtpConnection connection,
       String site,
       Listener<R> listener,
@@ -246,30 +246,8 @@ public final class SmtpTransaction<R extends Recipient>
     this.content = new ContentWriter(connection, feed, this);
   }
 
-  /** Returns why a host cannot accept a message for a recipient; empty if it can. */
-  public static Optional<SmtpReply> unfit(SmtpConnection connection, Claim claim) {
-    EhloCapabilities offered = connection.capabilities();
-    MessageMetadata message = claim.message();
-    if (!offered.smtpUtf8() && message.needsSmtpUtf8(claim.recipient())) {
-      return Optional.of(
-          SmtpReply.of(
-              553, "5.6.7", "Host " + connection.route().host() + " does not support SMTPUTF8"));
-    }
-    if (offered.sizeMax() > 0 && message.bodyBytes() > offered.sizeMax()) {
-      return Optional.of(
-          SmtpReply.of(
-              552,
-              "5.3.4",
-              "Host "
-                  + connection.route().host()
-                  + " accepts at most "
-                  + offered.sizeMax()
-                  + " bytes"));
-    }
-    return Optional.empty();
-  }
-
   /** Returns whether the transaction contains a claim. */
+  @Override
   public boolean isFor(String messageId, int seq) {
     return recipients.stream()
         .anyMatch(recipient ->
@@ -279,6 +257,7 @@ public final class SmtpTransaction<R extends Recipient>
   /**
    * Returns the progress of a claim; empty if the claim has its outcome. Called on the event loop.
    */
+  @Override
   public Optional<ClaimProgress> phase(String messageId, int seq) {
     return withoutOutcome().stream()
         .filter(recipient ->
@@ -307,6 +286,7 @@ public final class SmtpTransaction<R extends Recipient>
     };
   }
 
+  @Override
   public void start() {
     EhloCapabilities offered = connection.capabilities();
     connection.enter(this);
@@ -925,6 +905,7 @@ public final class SmtpTransaction<R extends Recipient>
    * Returns whether the host has answered nothing on a reused connection, which may have been
    * broken before, and whether all recipients match.
    */
+  @Override
   public boolean awaitsFirstReplyFor(Predicate<R> condition) {
     return reused
         && state == State.ENVELOPE
@@ -933,11 +914,13 @@ public final class SmtpTransaction<R extends Recipient>
   }
 
   /** Returns whether the host has yet to answer the final dot of the message. Thread-safe. */
+  @Override
   public boolean awaitsDotReply() {
     return state == State.DOT;
   }
 
   /** Returns the time since the host last answered or read something. Thread-safe. */
+  @Override
   public long silentNanos(long nowNanos) {
     return nowNanos - connection.awaitsSinceNanos();
   }
@@ -949,6 +932,7 @@ public final class SmtpTransaction<R extends Recipient>
    *
    * @param silenceMax time without an answer after which the host counts as silent
    */
+  @Override
   public void endIfSilent(Duration silenceMax) {
     boolean awaitsHost =
         switch (state) {
@@ -973,6 +957,7 @@ public final class SmtpTransaction<R extends Recipient>
   }
 
   /** Ends the attempt before the content is sent. The recipients wait for another connection. */
+  @Override
   public void giveWay(SmtpReply reason) {
     reportRetries();
     List<R> remaining = List.copyOf(withoutOutcome());
@@ -983,6 +968,7 @@ public final class SmtpTransaction<R extends Recipient>
   }
 
   /** Ends the attempt for a reason of this node. Before the final dot, the claims are returned. */
+  @Override
   public void stop(SmtpReply reason) {
     if (state == State.DOT) {
       connection.lose(reason, false);

@@ -8,16 +8,17 @@ import io.mailraft.config.zone.ZonePool.Ipv6;
 import io.mailraft.config.zone.ZonePool.PoolHash;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.rig.Rig;
-import io.mailraft.runtime.flow.WeightedShares;
 import java.net.InetAddress;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SourcePoolTest {
@@ -31,19 +32,25 @@ class SourcePoolTest {
     return new SourcePool(plan(ipv6, sources), "mx.example", OWN);
   }
 
+  /** Returns the sources in the order in which a key prefers them. */
+  private static List<Source> ranked(SourcePool pool, String key) {
+    List<Source> order = new ArrayList<>();
+    while (order.size() < pool.sources().size()) {
+      order.add(pool.preferred(key, source -> !order.contains(source)).orElseThrow());
+    }
+    return order;
+  }
+
   /** Returns the number of messages of each source, if the one that is owed most sends each. */
   private static Map<String, Integer> send(
       SourcePool pool, Predicate<Source> usable, IntFunction<String> receiver, int messages) {
     Map<String, Integer> sent = new HashMap<>();
-    Map<Source, Double> weights = pool.weights(usable);
     for (int i = 0; i < messages; i++) {
-      Source next =
-          Collections.max(
-                  pool.shares().owed(receiver.apply(i), weights).entrySet(),
-                  Map.Entry.comparingByValue())
-              .getKey();
-      pool.shares().count(receiver.apply(i), next, weights, 0);
-      sent.merge(next.text(), 1, Integer::sum);
+      SourceRotation.Credits credits = pool.rotations().getFirst().at(receiver.apply(i));
+      for (Source next : credits.next(1, _ -> true, usable)) {
+        credits.count(next, usable);
+        sent.merge(next.text(), 1, Integer::sum);
+      }
     }
     return sent;
   }
@@ -61,26 +68,40 @@ class SourcePoolTest {
     assertThat(send(pool, source -> source.text().endsWith("2"), _ -> "", 100))
         .containsOnlyKeys("192.0.2.2");
     assertThat(send(pool, _ -> true, _ -> "", 8)).containsEntry("192.0.2.1", 6);
-    assertThat(pool.weights(_ -> false)).isEmpty();
+    assertThat(send(pool, _ -> false, _ -> "", 8)).isEmpty();
   }
 
   @Test
   void a_source_that_was_slow_catches_up_only_a_little() {
     SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1", "192.0.2.2");
     for (int i = 0; i < 1000; i++) {
-      pool.shares().count("", pool.sources().getFirst(), pool.weights(_ -> true), 0);
+      pool.rotations().getFirst().at("").count(pool.sources().getFirst(), _ -> true);
     }
-    assertThat(send(pool, _ -> true, _ -> "", 200))
-        .containsEntry("192.0.2.2", 100 + WeightedShares.CREDIT_MAX);
+    assertThat(send(pool, _ -> true, _ -> "", 200).get("192.0.2.2"))
+        .isCloseTo(100 + SourceRotation.CREDIT_MAX, within(1));
+  }
+
+  @Test
+  void a_choice_asks_few_sources_of_a_large_pool_although_one_family_is_unusable() {
+    String[] addresses =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> i < 500 ? "2001:db8::" + i : "10.0." + i / 250 + "." + i % 250)
+            .toArray(String[]::new);
+    AtomicInteger asked = new AtomicInteger();
+    Predicate<Source> usable = source -> asked.incrementAndGet() > 0 && source.ipv4Only();
+    SourcePool pool = pool(Ipv6.AUTO, addresses);
+    assertThat(send(pool, usable, _ -> "large", 1000).values()).hasSize(500).containsOnly(2);
+    assertThat(send(pool, usable, i -> "small" + i, 1000).values()).hasSize(500).containsOnly(2);
+    assertThat(asked).hasValueLessThan(4 * 2000);
   }
 
   @Test
   void ipv6_is_used_beside_first_or_never() {
     String[] both = {"192.0.2.1", "2001:db8::1"};
     SourcePool prefer = pool(Ipv6.PREFER, both);
-    assertThat(pool(Ipv6.AUTO, both).weights(_ -> true)).hasSize(2);
-    assertThat(prefer.weights(_ -> true).keySet()).singleElement().matches(Source::ipv6Only);
-    assertThat(prefer.weights(Source::ipv4Only).keySet()).singleElement().matches(Source::ipv4Only);
+    assertThat(send(pool(Ipv6.AUTO, both), _ -> true, _ -> "", 4)).hasSize(2);
+    assertThat(send(prefer, _ -> true, _ -> "", 4)).containsOnlyKeys("2001:db8:0:0:0:0:0:1");
+    assertThat(prefer.rotations().getLast().weight(prefer.sources().getFirst())).isOne();
     assertThat(pool(Ipv6.NEVER, both).sources())
         .extracting(Source::text)
         .containsExactly("192.0.2.1");
@@ -95,8 +116,8 @@ class SourcePoolTest {
     Map<String, Integer> drawn = new HashMap<>();
     int keys = 4000;
     for (int i = 0; i < keys; i++) {
-      List<String> before = all.ranked("key" + i).stream().map(Source::text).toList();
-      List<String> after = less.ranked("key" + i).stream().map(Source::text).toList();
+      List<String> before = ranked(all, "key" + i).stream().map(Source::text).toList();
+      List<String> after = ranked(less, "key" + i).stream().map(Source::text).toList();
       assertThat(after)
           .containsExactlyElementsOf(before.stream().filter(one -> !one.endsWith("3")).toList());
       drawn.merge(before.getFirst(), 1, Integer::sum);
@@ -109,7 +130,7 @@ class SourcePoolTest {
     SourcePool pool = pool(Ipv6.AUTO, "192.0.2.1*3", "192.0.2.2");
     int first = 0;
     for (int i = 0; i < 10_000; i++) {
-      first += pool.ranked("k" + i).getFirst().text().equals("192.0.2.1") ? 1 : 0;
+      first += ranked(pool, "k" + i).getFirst().text().equals("192.0.2.1") ? 1 : 0;
     }
     assertThat((double) first).isCloseTo(7500, within(300.0));
   }
@@ -122,11 +143,11 @@ class SourcePoolTest {
     pool.follow(plan(Ipv6.AUTO, "192.0.2.1*5", "192.0.2.3"));
     assertThat(pool.sources().get(0)).isSameAs(first);
     assertThat(first.weight()).isEqualTo(5);
-    assertThat(first.retired).isFalse();
-    assertThat(second.retired).isTrue();
+    assertThat(first.isRetired()).isFalse();
+    assertThat(second.isRetired()).isTrue();
     pool.follow(plan(Ipv6.AUTO));
     assertThat(pool.sources()).singleElement().matches(Source::own);
-    assertThat(first.retired).isTrue();
+    assertThat(first.isRetired()).isTrue();
   }
 
   @Test
@@ -168,7 +189,7 @@ class SourcePoolTest {
     SourcePool two = part(whole, 1, 3);
     for (int i = 0; i < 100; i++) {
       String key = "k" + i;
-      Source first = all.ranked(key).getFirst();
+      Source first = ranked(all, key).getFirst();
       boolean owned = first.text().equals("192.0.2.1");
       assertThat(one.preferredElsewhere(key).map(Source::text))
           .isEqualTo(owned ? Optional.empty() : Optional.of(first.text()));
@@ -195,7 +216,7 @@ class SourcePoolTest {
     assertThat(pool.sources()).containsExactly(before);
     own.exclude(Set.of("192.0.2.1"));
     pool.follow(plan);
-    assertThat(before.retired).isTrue();
+    assertThat(before.isRetired()).isTrue();
     assertThat(pool.sources()).singleElement().matches(source -> source.text().equals("192.0.2.2"));
     for (int i = 0; i < 4; i++) {
       assertThat(own.pick(target)).contains(other);
@@ -219,7 +240,7 @@ class SourcePoolTest {
     assertThat(node.recordedAs("192.0.2.9")).isEqualTo("n1");
     own.exclude(Set.of("192.0.2.1"));
     pool.follow(plan);
-    assertThat(node.retired).as("connections from the excluded address close").isTrue();
+    assertThat(node.isRetired()).as("connections from the excluded address close").isTrue();
     assertThat(pool.named("n1")).isPresent();
     assertThat(own.pick(target)).isEmpty();
   }
@@ -250,7 +271,7 @@ class SourcePoolTest {
     own.exclude(Set.of(chosen));
     assertThat(own.reaches(target)).isFalse();
     pool.follow(plan(Ipv6.AUTO));
-    assertThat(before.retired).as("open connections close").isTrue();
+    assertThat(before.isRetired()).as("open connections close").isTrue();
     own.exclude(Set.of("192.0.2.1"));
     assertThat(own.reaches(target)).isTrue();
   }

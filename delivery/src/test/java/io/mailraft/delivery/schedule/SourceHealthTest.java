@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,25 +25,26 @@ class SourceHealthTest {
       boolean isLast, double first, double longest) {
     SourceHealth health = new SourceHealth();
     SmtpReply reply = SmtpReply.of(451, "4.4.1", "No");
+    Random random = new Random(1);
     long now = 0;
     List<Double> seconds = new ArrayList<>();
     while (now < 60 * MINUTE) {
-      health.dead(reply, "mx.example", isLast, now);
+      health.dead(reply, "mx.example", isLast, now, random);
       long end = health.activePause(now).orElseThrow().untilNanos();
-      health.dead(reply, "mx.example", isLast, end - 1);
+      health.dead(reply, "mx.example", isLast, end - 1, random);
       assertThat(health.activePause(end)).isEmpty();
       seconds.add((end - now) / 1e9);
       now = end;
     }
     assertThat(seconds.getFirst()).isBetween(first, 1.1 * first);
     assertThat(seconds.getLast()).isBetween(longest, 1.1 * longest);
-    health.dead(reply, "mx.example", isLast, now);
+    health.dead(reply, "mx.example", isLast, now, random);
     health.probeNow(now);
     assertThat(health.activePause(now)).isEmpty();
-    health.dead(reply, "mx.example", isLast, now);
+    health.dead(reply, "mx.example", isLast, now, random);
     assertThat(health.activePause(now + (long) (0.9e9 * longest))).isPresent();
     health.works();
-    health.dead(reply, "mx.example", isLast, now);
+    health.dead(reply, "mx.example", isLast, now, random);
     assertThat(health.activePause(now + (long) (1.2e9 * first))).isEmpty();
   }
 

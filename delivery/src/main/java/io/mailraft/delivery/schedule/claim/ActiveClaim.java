@@ -40,7 +40,7 @@ public final class ActiveClaim implements Recipient {
   /**
    * @param zoneClaims the zone's open claims, in which this one is counted
    * @param domainClaims the zone's claims of the same domain, in which this one is counted
-   * @param sinceNanos {@link System#nanoTime} when the claim was taken
+   * @param sinceNanos time at which the claim was taken, by the monotonic clock
    */
   public ActiveClaim(
       Claim claim, OpenClaims zoneClaims, DomainClaims domainClaims, long sinceNanos) {
@@ -60,8 +60,17 @@ public final class ActiveClaim implements Recipient {
     return claim.attempts() == 0;
   }
 
+  /** Returns whether the deadline of the message has passed. */
+  public boolean isLate(long nowNanos) {
+    return claim.message().timeLeft(nowNanos).filter(Duration::isNegative).isPresent();
+  }
+
   public DomainClaims domainClaims() {
     return domainClaims;
+  }
+
+  public DomainClaims.Destination destination() {
+    return domainClaims.destination();
   }
 
   public long sinceNanos() {
@@ -77,8 +86,8 @@ public final class ActiveClaim implements Recipient {
    * Returns the duration of the attempt so far: since its last transaction began or, without a
    * transaction, since the claim was taken.
    */
-  public Duration elapsed() {
-    return Duration.ofNanos(System.nanoTime() - startNanos);
+  public Duration elapsed(long nowNanos) {
+    return Duration.ofNanos(nowNanos - startNanos);
   }
 
   @Override

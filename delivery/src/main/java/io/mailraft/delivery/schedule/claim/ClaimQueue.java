@@ -237,6 +237,6 @@ public final class ClaimQueue {
 
   private void count(ActiveClaim activeClaim, int change) {
     claims += change;
-    activeClaim.domainClaims().waiting += change;
+    activeClaim.domainClaims().addWaiting(change);
   }
 }

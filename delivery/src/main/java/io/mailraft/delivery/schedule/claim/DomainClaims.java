@@ -9,71 +9,33 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Claims of one domain that a zone holds, and the rate at which they end. Except for the atomic
- * counters and the settings, all state is guarded by the zone's lock.
+ * counters and the destination, all state is guarded by the zone's lock.
  */
 public final class DomainClaims {
+  /**
+   * Where the claims of a domain go. Read without the lock when outcomes are reported.
+   *
+   * @param route route of the claims that arrived last
+   * @param settings settings for the receiver
+   * @param nextZone zone in which deferred mail continues because of an automatic action
+   * @param watchedSite name of the site in automatic actions; empty unless it has a rule for {@code
+   *     unreachable}
+   * @param receiver name of the site in the statistics; empty without a route
+   */
+  public record Destination(
+      Optional<Route.ToSite> route,
+      ReceiverSettings settings,
+      Optional<String> nextZone,
+      Optional<String> watchedSite,
+      String receiver) {}
+
   private final String domain;
   private final Optional<Sender> sender;
   private final AtomicInteger held = new AtomicInteger();
   private final AtomicLong ended = new AtomicLong();
-
-  /** Claims that wait at a site. */
-  public int waiting;
-
-  /** Route of the claims that arrived last. */
-  public Optional<Route.ToSite> route = Optional.empty();
-
-  /** Settings for this receiver. Read without the lock when outcomes are reported. */
-  public volatile ReceiverSettings settings;
-
-  /**
-   * Zone in which deferred mail continues because of an automatic action. Read without the lock
-   * when outcomes are reported.
-   */
-  public volatile Optional<String> nextZone = Optional.empty();
-
-  /**
-   * Name of the site in automatic actions; empty unless it has a rule for {@code unreachable}. Read
-   * without the lock when outcomes are reported.
-   */
-  public volatile Optional<String> watchedSite = Optional.empty();
-
-  /**
-   * Name of the site in the statistics; empty without a route. Read without the lock when outcomes
-   * are reported.
-   */
-  public volatile String receiver = "";
-
-  /** The limit that was reported to {@link ClaimDemandListener}; empty if there is none. */
-  public Optional<Integer> limit = Optional.empty();
-
-  /**
-   * Claims for which the domain was limited because its route lookup is slow; 0 if the domain is
-   * not limited, or for another reason.
-   */
-  public int slowLookupClaims;
-
-  /** Bytes that the domain has in the {@link LimitedDomainMemory}. */
-  int reservedBytes;
-
-  /** Whether the limit was reported as that of a rate of the whole cluster. */
-  public boolean sharedRate;
-
-  /** Time at which the domain was limited. */
-  public long limitedNanos;
-
-  /** Start of the time in which the limit could have been slightly lower; empty if it could not. */
-  public Optional<Long> lowerNanos = Optional.empty();
-
-  /** Time of the last review at which the zone held claims of the domain. */
-  public long heldNanos;
-
-  /** Number of times that the domain was limited again soon after its limit was removed. */
-  public int relapses;
-
-  /** Time at which the limit was last removed; empty if the domain was never limited. */
-  public Optional<Long> freedNanos = Optional.empty();
-
+  private final DomainLimit limit;
+  private volatile Destination destination;
+  private int waiting;
   private double endedPerSecond;
   private long endedMeasured;
   private long measuredNanos;
@@ -86,10 +48,11 @@ public final class DomainClaims {
   public DomainClaims(
       String domain, Optional<Sender> sender, ReceiverSettings settings, long nowNanos) {
     this.sender = sender;
-    this.settings = settings;
+    this.destination =
+        new Destination(Optional.empty(), settings, Optional.empty(), Optional.empty(), "");
     this.domain = domain;
     this.measuredNanos = nowNanos;
-    this.heldNanos = nowNanos;
+    this.limit = new DomainLimit(nowNanos);
   }
 
   public String domain() {
@@ -103,6 +66,33 @@ public final class DomainClaims {
   /** Returns the sender as limits name it. */
   public String senderText() {
     return sender.map(Sender::text).orElse("");
+  }
+
+  public DomainLimit limit() {
+    return limit;
+  }
+
+  public Destination destination() {
+    return destination;
+  }
+
+  public void destination(Destination fresh) {
+    destination = fresh;
+  }
+
+  /** Sets the settings for claims whose lookup has found no route. */
+  public void onUnrouted(ReceiverSettings settings) {
+    destination =
+        new Destination(destination.route(), settings, Optional.empty(), Optional.empty(), "");
+  }
+
+  /** Returns the number of claims that wait at a site. */
+  public int waiting() {
+    return waiting;
+  }
+
+  void addWaiting(int change) {
+    waiting += change;
   }
 
   /** Returns the number of claims without an outcome. */

@@ -2,6 +2,9 @@ package io.mailraft.delivery.schedule.claim;
 
 import io.mailraft.delivery.route.Route;
 import io.mailraft.runtime.memory.HeapShare;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * Memory for the limited domains of all zones. Their claims are outside the zones' windows, and
@@ -18,6 +21,7 @@ public final class LimitedDomainMemory {
   /** The maximum of the share keeps the list of limits and claims below the size of a frame. */
   private final long bytesMax = HeapShare.LIMITED_DOMAINS.limit();
 
+  private final Map<DomainClaims, Integer> reserved = new HashMap<>();
   private long bytes;
 
   /**
@@ -26,7 +30,8 @@ public final class LimitedDomainMemory {
    * @param large whether the domain's site has many domains; such sites share half of the memory
    */
   public synchronized boolean reserve(DomainClaims domain, boolean large) {
-    int hostChars = domain.route.map(Route.ToSite::key).map(String::length).orElse(0);
+    int hostChars =
+        domain.destination().route().map(Route.ToSite::key).map(String::length).orElse(0);
     int needed = DOMAIN_BYTES + COPIES * (domain.domain().length() + hostChars);
     if (bytes + needed > (large ? bytesMax / 2 : bytesMax)) {
       HeapShare.LIMITED_DOMAINS.countRefusal();
@@ -34,14 +39,14 @@ public final class LimitedDomainMemory {
     }
     bytes += needed;
     HeapShare.LIMITED_DOMAINS.add(needed);
-    domain.reservedBytes = needed;
+    reserved.put(domain, needed);
     return true;
   }
 
   /** Releases the memory of a domain. */
   public synchronized void release(DomainClaims domain) {
-    bytes -= domain.reservedBytes;
-    HeapShare.LIMITED_DOMAINS.release(domain.reservedBytes);
-    domain.reservedBytes = 0;
+    int released = Objects.requireNonNull(reserved.remove(domain));
+    bytes -= released;
+    HeapShare.LIMITED_DOMAINS.release(released);
   }
 }

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule.limit;
 
 import io.mailraft.delivery.Claim;
+import io.mailraft.delivery.Timers;
 import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.flow.Priority;
 import java.util.HashMap;
@@ -8,9 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
  * Counters of an engine's connections under each connection limit of the throttles, over all zones
@@ -102,17 +101,12 @@ public final class ConnectionLimits {
     }
   }
 
-  private final Executor executor;
-  private final LongSupplier nanoClock;
+  private final Timers timers;
   private final Map<String, Counted> counters = new HashMap<>();
   private final Map<Claimant, String> waiting = new HashMap<>();
 
-  /**
-   * @param executor runs claimants and holders; must not run them in the calling thread
-   */
-  public ConnectionLimits(Executor executor, LongSupplier nanoClock) {
-    this.nanoClock = nanoClock;
-    this.executor = executor;
+  public ConnectionLimits(Timers timers) {
+    this.timers = timers;
   }
 
   /**
@@ -123,7 +117,7 @@ public final class ConnectionLimits {
    */
   public synchronized Optional<String> enter(
       List<SiteLimits.ConnectionCap> caps, Claimant claimant) {
-    long now = nanoClock.getAsLong();
+    long now = timers.nanoTime();
     for (SiteLimits.ConnectionCap cap : caps) {
       Counted counted = counters.getOrDefault(cap.counter(), new Counted());
       counted.configured = cap.limit();
@@ -149,7 +143,7 @@ public final class ConnectionLimits {
     }
     if (Turns.join(counted.queue, claimant, claimant.nextClaims()) && !counted.idle.isEmpty()) {
       Holder oldest = counted.idle.removeFirst();
-      executor.execute(oldest::yieldIfIdle);
+      timers.schedule(0, oldest::yieldIfIdle);
     }
   }
 
@@ -163,7 +157,7 @@ public final class ConnectionLimits {
     if (counted == null || counted.open <= 1) {
       return false;
     }
-    long now = nanoClock.getAsLong();
+    long now = timers.nanoTime();
     counted.tolerated = Math.max(1, Math.min(counted.limit(now), counted.open - 1));
     counted.refusedNanos = now;
     return true;
@@ -207,7 +201,7 @@ public final class ConnectionLimits {
   }
 
   private void offer(Counted counted) {
-    long now = nanoClock.getAsLong();
+    long now = timers.nanoTime();
     boolean free = counted.offered.isEmpty() || now - counted.offerEndsNanos >= 0;
     if (free
         && counted.open < Math.min(counted.window, counted.limit(now))
@@ -215,7 +209,7 @@ public final class ConnectionLimits {
       Claimant first = counted.queue.poll();
       counted.offered = Optional.of(first);
       counted.offerEndsNanos = now + OFFER_NANOS;
-      executor.execute(first::roomForConnection);
+      timers.schedule(0, first::roomForConnection);
     }
   }
 

@@ -2,16 +2,12 @@ package io.mailraft.delivery.schedule.limit;
 
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.Timers;
 import io.mailraft.runtime.flow.FairQueue;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Queue of sites that wait for send permits of the same counters. Thread-safe. The lock of this
@@ -33,7 +29,6 @@ import org.slf4j.LoggerFactory;
  * takes no permits within {@link #CALL_NANOS}, the next one is called.
  */
 public final class SendPermitQueue {
-  private static final Logger LOG = LoggerFactory.getLogger(SendPermitQueue.class);
   private static final int CALLED_FIRST = 4;
   private static final int CALLED_MAX = 256;
   private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -42,7 +37,7 @@ public final class SendPermitQueue {
   private final List<String> counters;
   private final SendPermits permits;
   private final CounterTurns turns;
-  private final ScheduledExecutorService executor;
+  private final Timers timers;
   private final FairQueue<Entry> waiting = new FairQueue<>();
   private final Map<Entry, Long> called = new LinkedHashMap<>();
   private volatile boolean closed;
@@ -57,18 +52,11 @@ public final class SendPermitQueue {
 
   private boolean timerRunning;
 
-  /** Number of entries of this queue; guarded by {@link SendPermitQueues}. */
-  int entryCount;
-
-  SendPermitQueue(
-      List<String> counters,
-      SendPermits permits,
-      CounterTurns turns,
-      ScheduledExecutorService executor) {
+  SendPermitQueue(List<String> counters, SendPermits permits, CounterTurns turns, Timers timers) {
     this.turns = turns;
     this.counters = counters;
     this.permits = permits;
-    this.executor = executor;
+    this.timers = timers;
     this.closed = !permits.ready(counters);
   }
 
@@ -159,7 +147,7 @@ public final class SendPermitQueue {
     if (!permitEntry.hasTurn && !fresh && !waiting.isEmpty()) {
       return 0;
     }
-    if (turns.yields(permitEntry, System.nanoTime())) {
+    if (turns.yields(permitEntry, timers.nanoTime())) {
       closed = true;
       yielded = true;
       resumeAfter(CounterTurns.GRACE_NANOS);
@@ -189,11 +177,7 @@ public final class SendPermitQueue {
 
   /** Opens the queue again after a time, if it is closed because it has yielded. Takes no lock. */
   void resumeAfter(long nanos) {
-    try {
-      var _ = executor.schedule(this::resume, nanos, TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException e) {
-      LOG.trace("queue not resumed, the engine is stopping", e);
-    }
+    timers.schedule(nanos, this::resume);
   }
 
   private synchronized void resume() {
@@ -223,7 +207,7 @@ public final class SendPermitQueue {
     permitEntry.hasTurn = false;
     called.remove(permitEntry);
     if (Turns.join(waiting, permitEntry, next)) {
-      permitEntry.sinceNanos = System.nanoTime();
+      permitEntry.sinceNanos = timers.nanoTime();
       permitEntry.waits = true;
     } else {
       claims -= permitEntry.claims;
@@ -246,7 +230,7 @@ public final class SendPermitQueue {
    * #REQUEST_NANOS}.
    */
   private void requestPermits() {
-    long now = System.nanoTime();
+    long now = timers.nanoTime();
     if (requestedClaims == 0
         || claims >= 2 * requestedClaims
         || now - requestedNanos >= REQUEST_NANOS) {
@@ -287,26 +271,20 @@ public final class SendPermitQueue {
     if (waiting.isEmpty() || closed) {
       return;
     }
-    long now = System.nanoTime();
+    long now = timers.nanoTime();
     called.values().removeIf(since -> now - since >= CALL_NANOS);
-    ArrayDeque<Entry> next = new ArrayDeque<>();
     while (called.size() < calledMax && !waiting.isEmpty()) {
       Entry permitEntry = waiting.poll();
       permitEntry.waits = false;
       permitEntry.hasTurn = true;
       claims -= permitEntry.claims;
       called.put(permitEntry, now);
-      next.add(permitEntry);
+      timers.schedule(0, permitEntry.onTurn);
     }
-    try {
-      next.forEach(permitEntry -> executor.execute(permitEntry.onTurn));
-      if (!waiting.isEmpty() && !timerRunning) {
-        // A called site may never take its permits.
-        timerRunning = true;
-        var _ = executor.schedule(this::onTimer, CALL_NANOS, TimeUnit.NANOSECONDS);
-      }
-    } catch (RejectedExecutionException e) {
-      LOG.trace("queue not served, the engine is stopping", e);
+    if (!waiting.isEmpty() && !timerRunning) {
+      // A called site may never take its permits.
+      timerRunning = true;
+      timers.schedule(CALL_NANOS, this::onTimer);
     }
   }
 

@@ -1,10 +1,12 @@
 package io.mailraft.delivery.schedule.limit;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.Timers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Queues for send permits: one for each list of counters, shared by all zones of an engine. {@link
@@ -14,16 +16,14 @@ import java.util.concurrent.ScheduledExecutorService;
 public final class SendPermitQueues {
   private final SendPermits permits;
   private final CounterTurns turns;
-  private final ScheduledExecutorService executor;
+  private final Timers timers;
   private final Map<List<String>, SendPermitQueue> queues = new HashMap<>();
+  private final Multiset<SendPermitQueue> entries = HashMultiset.create();
 
-  /**
-   * @param executor runs the callbacks; must not run them in the calling thread
-   */
-  public SendPermitQueues(SendPermits permits, ScheduledExecutorService executor) {
+  public SendPermitQueues(SendPermits permits, Timers timers) {
     this.permits = permits;
     this.turns = new CounterTurns(permits);
-    this.executor = executor;
+    this.timers = timers;
   }
 
   /**
@@ -32,8 +32,8 @@ public final class SendPermitQueues {
   public synchronized SendPermitQueue.Entry permitEntry(List<String> counters, Runnable onTurn) {
     SendPermitQueue queue =
         queues.computeIfAbsent(
-            counters, names -> new SendPermitQueue(names, permits, turns, executor));
-    queue.entryCount++;
+            counters, names -> new SendPermitQueue(names, permits, turns, timers));
+    entries.add(queue);
     return new SendPermitQueue.Entry(queue, onTurn);
   }
 
@@ -42,8 +42,7 @@ public final class SendPermitQueues {
     permitEntry.leave();
     synchronized (this) {
       SendPermitQueue queue = permitEntry.queue();
-      queue.entryCount--;
-      if (queue.entryCount == 0) {
+      if (entries.remove(queue, 1) == 1) {
         queues.remove(queue.counters(), queue);
       }
     }

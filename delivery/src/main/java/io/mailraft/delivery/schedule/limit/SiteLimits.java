@@ -2,10 +2,7 @@ package io.mailraft.delivery.schedule.limit;
 
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.Rate;
-import io.mailraft.config.zone.PoolSource;
-import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.delivery.ZoneAssignment;
-import io.mailraft.delivery.route.Route;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,19 +51,17 @@ public record SiteLimits(
    * Returns the limits of an assignment.
    *
    * @param binding throttles that apply to the site
-   * @param route route of the site
    * @param site name of the site
    * @param source name of the source, as in {@link io.mailraft.delivery.route.Source#text}
+   * @param warmUp counter of the source's warm-up at the site; empty if there is none
    */
   public static SiteLimits of(
-      ZoneAssignment plan, List<Throttle> binding, Route.ToSite route, String site, String source) {
+      ZoneAssignment plan,
+      List<Throttle> binding,
+      String site,
+      String source,
+      Optional<String> warmUp) {
     Optional<Rate> zoneRate = plan.config().rate();
-    Optional<PoolSource> warming =
-        plan.sources().stream()
-            .filter(each -> each.warmUp().isPresent())
-            .filter(each -> each.id().equals(source))
-            .findFirst();
-
     String zone = plan.config().name();
     List<String> counters = new ArrayList<>(3);
     List<ConnectionCap> caps = new ArrayList<>(2);
@@ -77,10 +72,7 @@ public record SiteLimits(
       spacingNanos = zoneRate.get().spacingNanos();
     }
     plan.config().dailyLimit().ifPresent(_ -> counters.add(Throttle.DAILY + zone));
-    if (warming.isPresent()) {
-      String receiver = plan.receivers().receiverName(route.hostNames());
-      counters.add(new WarmUpKey(source, plan.receivers().warmUpReceiver(receiver)).counter());
-    }
+    warmUp.ifPresent(counters::add);
     for (Throttle throttle : binding) {
       String counter = throttle.counter(zone, site, source);
       if (throttle.rate().isPresent()) {
@@ -131,6 +123,11 @@ public record SiteLimits(
 
   /** Returns whether this node has no share of one of the connection limits. */
   public boolean hasNoShare() {
-    return !caps.isEmpty() && caps.stream().anyMatch(cap -> cap.limit() <= 0);
+    for (ConnectionCap cap : caps) {
+      if (cap.limit() <= 0) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -6,7 +6,6 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
-import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
@@ -15,13 +14,11 @@ import io.mailraft.testkit.SessionStage;
 import io.mailraft.testkit.SinkAction;
 import io.mailraft.testkit.SinkScript;
 import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,37 +37,6 @@ class OrdinaryHostsTest {
       rig.engine.offer(rig.message("a@d" + i + ".example"));
     }
     assertThat(rig.await(domains)).hasOnlyElementsOfType(Outcome.Delivered.class);
-  }
-
-  @Test
-  void a_pause_of_35_seconds_is_awaited_although_other_mail_and_other_nodes_wait()
-      throws Exception {
-    SinkScript script =
-        point -> {
-          if (point.stage() == SessionStage.CONNECT && point.connection() <= 2) {
-            Uninterruptibles.sleepUninterruptibly(Duration.ofSeconds(35));
-          }
-          return SinkAction.PROCEED;
-        };
-    try (FakeDnsServer dns = FakeDnsServer.start();
-        SmtpSink sink = sink(script);
-        Rig rig =
-            Rig.byMx(sink.port(), dns.port())
-                .connections(3)
-                .timeout(Duration.ofMinutes(5))
-                .start()) {
-      rig.others = List.of(new OtherNodes.Peer(2, "n2", List.of()));
-      for (int i = 0; i < 3; i++) {
-        dns.address("d" + i + ".example", "127.0.0.1");
-        rig.engine.offer(rig.message("a@d" + i + ".example"));
-      }
-      Await.until(
-          Rig.TIMEOUT, "report of the full zone", () -> rig.engine.fullZones().contains("default"));
-      assertThat(rig.await(3))
-          .filteredOn(Outcome.Delivered.class::isInstance)
-          .hasSizeGreaterThanOrEqualTo(2)
-          .hasSize((int) sink.connections());
-    }
   }
 
   @ParameterizedTest

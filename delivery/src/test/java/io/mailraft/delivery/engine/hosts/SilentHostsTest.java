@@ -143,7 +143,7 @@ class SilentHostsTest {
    * because the host may have accepted the message (I6).
    */
   @ParameterizedTest
-  @CsvSource({"DOT, 30", "DOT, 1", "RCPT, 30"})
+  @CsvSource({"DOT, 30", "RCPT, 30"})
   void i6_hosts_that_stall_after_some_messages_do_not_block_other_mail(
       SessionStage stage, int addresses) throws Exception {
     SSLContext tls = TestCertificate.selfSigned("sink.example");

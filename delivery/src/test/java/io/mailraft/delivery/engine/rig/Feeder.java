@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -53,19 +54,27 @@ public final class Feeder implements ClaimDemandListener, OutcomeSink, AutoClose
   private final RecordedDemand recordedDemand = new RecordedDemand();
   private final Map<String, Zone> zones = new HashMap<>();
   private final Map<String, List<Outcome>> ends = new HashMap<>();
-  private final ExecutorService thread =
-      Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
+  private final Executor thread;
   private Optional<Consumer<List<Claim>>> engine = Optional.empty();
   private boolean planned;
   private int returned;
   private int ended;
+
+  /** Creates a queue with a thread of its own. */
+  public Feeder() {
+    this(Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory()));
+  }
+
+  public Feeder(Executor thread) {
+    this.thread = thread;
+  }
 
   /** Returns the demand that the engine has reported. */
   public RecordedDemand recordedDemand() {
     return recordedDemand;
   }
 
-  synchronized void feeds(Consumer<List<Claim>> offer) {
+  public synchronized void feeds(Consumer<List<Claim>> offer) {
     engine = Optional.of(offer);
     wake();
   }
@@ -212,6 +221,8 @@ public final class Feeder implements ClaimDemandListener, OutcomeSink, AutoClose
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    if (thread instanceof ExecutorService own) {
+      own.shutdownNow();
+    }
   }
 }

@@ -1,25 +1,30 @@
 package io.mailraft.delivery.engine.rig;
 
+import io.mailraft.config.receiver.Throttle;
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.Timers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Token buckets that fill evenly up to a burst. They simulate the cluster's throttles on one node,
- * by the clock of this machine. An unknown counter is an error.
+ * by default with the clock of this machine. An unknown counter is an error.
  */
 public final class TokenCounter implements SendPermits, AutoCloseable {
   private static final class Bucket {
     private final double perNano;
     private final double burst;
     private double tokens;
-    private long filledNanos = System.nanoTime();
+    private long filledNanos;
 
-    private Bucket(double perSecond, int burst) {
+    private Bucket(double perSecond, int burst, long now) {
+      this.filledNanos = now;
       this.perNano = perSecond / 1e9;
       this.burst = burst;
       this.tokens = burst;
@@ -35,14 +40,40 @@ public final class TokenCounter implements SendPermits, AutoCloseable {
   private final Map<List<String>, Runnable> waiting = new HashMap<>();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
+  private final Map<String, Supplier<Bucket>> entries = new HashMap<>();
+  private final Timers timers;
   private long taken;
   private long takes;
   private long awaits;
   private int asked;
 
+  public TokenCounter() {
+    timers =
+        new Timers() {
+          @Override
+          public long nanoTime() {
+            return System.nanoTime();
+          }
+
+          @Override
+          public void schedule(long delayNanos, Runnable task) {
+            var _ = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+          }
+        };
+  }
+
+  public TokenCounter(Timers timers) {
+    this.timers = timers;
+  }
+
+  /** Sets the rate of all further counters of an entry of {@code receivers}. */
+  public synchronized void entry(String entry, double perSecond, int burst) {
+    entries.put(entry, () -> new Bucket(perSecond, burst, timers.nanoTime()));
+  }
+
   /** Adds a full counter. */
   public synchronized TokenCounter counter(String name, double perSecond, int burst) {
-    buckets.put(name, new Bucket(perSecond, burst));
+    buckets.put(name, new Bucket(perSecond, burst, timers.nanoTime()));
     return this;
   }
 
@@ -52,7 +83,7 @@ public final class TokenCounter implements SendPermits, AutoCloseable {
       throw new IllegalArgumentException("nothing is asked for");
     }
     takes++;
-    long now = System.nanoTime();
+    long now = timers.nanoTime();
     int given = most;
     for (String counter : counters) {
       Bucket bucket = bucket(counter);
@@ -68,7 +99,7 @@ public final class TokenCounter implements SendPermits, AutoCloseable {
 
   @Override
   public synchronized boolean ready(List<String> counters) {
-    long now = System.nanoTime();
+    long now = timers.nanoTime();
     return counters.stream()
         .map(this::bucket)
         .allMatch(bucket -> {
@@ -78,11 +109,12 @@ public final class TokenCounter implements SendPermits, AutoCloseable {
   }
 
   private Bucket bucket(String name) {
-    Bucket bucket = buckets.get(name);
-    if (bucket == null) {
-      throw new IllegalStateException("no rate is known for " + name);
-    }
-    return bucket;
+    return buckets.computeIfAbsent(
+        name,
+        _ ->
+            Objects.requireNonNull(
+                    entries.get(Throttle.entryOf(name)), () -> "no rate is known for " + name)
+                .get());
   }
 
   @Override
@@ -94,15 +126,13 @@ public final class TokenCounter implements SendPermits, AutoCloseable {
     asked = sends;
     waiting.put(counters, room);
     double nanos = 0;
-    long now = System.nanoTime();
+    long now = timers.nanoTime();
     for (String counter : counters) {
       Bucket bucket = bucket(counter);
       bucket.fill(now);
       nanos = Math.max(nanos, (1 - bucket.tokens) / bucket.perNano);
     }
-    var _ =
-        timer.schedule(
-            () -> call(counters, room), (long) Math.ceil(nanos) + 1, TimeUnit.NANOSECONDS);
+    timers.schedule((long) Math.ceil(nanos) + 1, () -> call(counters, room));
   }
 
   private void call(List<String> counters, Runnable room) {

@@ -2,19 +2,19 @@ package io.mailraft.delivery.schedule.limit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.delivery.schedule.simulation.SimulatedTimers;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLimitsTest {
   private static final SiteLimits.ConnectionCap CAP = new SiteLimits.ConnectionCap("host", 4);
 
-  private final AtomicLong nanos = new AtomicLong();
+  private final SimulatedTimers timers = new SimulatedTimers();
   private final AtomicInteger offers = new AtomicInteger();
   private final ConnectionLimits.Claimant site = offers::incrementAndGet;
-  private final ConnectionLimits limits = new ConnectionLimits(Runnable::run, nanos::get);
+  private final ConnectionLimits limits = new ConnectionLimits(timers);
 
   private int openAll() {
     int opened = 0;
@@ -32,13 +32,15 @@ class ConnectionLimitsTest {
       limits.leave(List.of(CAP));
     }
     assertThat(limits.lower(CAP)).as("the last connection").isFalse();
+    timers.pass(Duration.ZERO);
     assertThat(offers).hasValue(0);
     assertThat(openAll()).isZero();
-    nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+    timers.pass(Duration.ofMinutes(1));
     assertThat(openAll()).isOne();
-    nanos.addAndGet(TimeUnit.HOURS.toNanos(1));
+    timers.pass(Duration.ofHours(1));
     assertThat(openAll()).isEqualTo(2);
     limits.leave(List.of(CAP));
+    timers.pass(Duration.ZERO);
     assertThat(offers).hasValue(1);
   }
 }

@@ -3,27 +3,20 @@ package io.mailraft.delivery.schedule.limit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.schedule.simulation.SimulatedTimers;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class CounterTurnsTest {
   private final CounterTurns turns = new CounterTurns(SendPermits.NONE);
-  private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
-
-  @AfterEach
-  void stop() {
-    executor.shutdownNow();
-  }
 
   private SendPermitQueue.Entry waitingSite(String... counters) {
     SendPermitQueue.Entry site =
         new SendPermitQueue.Entry(
-            new SendPermitQueue(List.of(counters), SendPermits.NONE, turns, executor), () -> {});
+            new SendPermitQueue(List.of(counters), SendPermits.NONE, turns, new SimulatedTimers()),
+            () -> {});
     turns.join(site, List.of());
     return site;
   }

@@ -3,21 +3,19 @@ package io.mailraft.delivery.schedule.limit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.schedule.simulation.SimulatedTimers;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class SendPermitQueueTest {
-  private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
+  private final SimulatedTimers timers = new SimulatedTimers();
 
   /** Permits that the test grants one by one. */
   private static final class SinglePermits implements SendPermits {
-    private volatile boolean available;
-    private volatile Runnable room = () -> {};
+    private boolean available;
+    private Runnable room = () -> {};
 
     void grant() {
       available = true;
@@ -47,17 +45,12 @@ class SendPermitQueueTest {
     }
   }
 
-  @AfterEach
-  void stop() {
-    executor.shutdownNow();
-  }
-
   @Test
-  void i15_sites_with_connections_do_not_race_for_single_permits() throws Exception {
+  void i15_sites_with_connections_do_not_race_for_single_permits() {
     SinglePermits permits = new SinglePermits();
-    SendPermitQueues queues = new SendPermitQueues(permits, executor);
+    SendPermitQueues queues = new SendPermitQueues(permits, timers);
     List<SendPermitQueue.Entry> sites = new ArrayList<>();
-    List<Integer> called = new CopyOnWriteArrayList<>();
+    List<Integer> called = new ArrayList<>();
     for (int number : List.of(0, 1)) {
       sites.add(queues.permitEntry(List.of("receiver"), () -> called.add(number)));
       sites.getLast().await(1, List.of());
@@ -66,7 +59,7 @@ class SendPermitQueueTest {
     List<Integer> callsPerPermit = new ArrayList<>();
     for (int round = 0; round < 20; round++) {
       permits.grant();
-      executor.submit(() -> {}).get();
+      timers.pass(Duration.ZERO);
       callsPerPermit.add(called.size());
       for (int number : called) {
         var _ = sites.get(number).take(1, false);
