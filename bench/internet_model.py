@@ -19,6 +19,8 @@ DNS_SECONDS = 0.02
 NAME_SERVER = '192.0.2.53'
 # The range for benchmarks (RFC 2544). Packets to its second half are dropped.
 LIVE, DEAD = ipaddress.ip_network('198.18.0.0/16'), ipaddress.ip_network('198.19.0.0/16')
+# Addresses of the relay for pools (RFC 6598).
+POOL = ipaddress.ip_network('100.64.0.0/16')
 DEAD_IPV6 = ipaddress.ip_network('2001:db8:dead::/48')
 GREYLIST_SECONDS = 300
 BURST_SECONDS = 3
@@ -70,7 +72,11 @@ KINDS = (
     Kind('no-domain', 1, fault='no domain'))
 
 
-def enter_network(place):
+def pool(size):
+    return [str(POOL[1 + index]) for index in range(size)]
+
+
+def enter_network(place, pool_size=0):
     """Moves this process into a network that has only the model. Returns the sockets of its hosts and its name server."""
     def unshare(flags):
         if ctypes.CDLL(None, use_errno=True).unshare(flags) != 0:
@@ -83,9 +89,10 @@ def enter_network(place):
     smtp, dns = socket.socket(proto=socket.IPPROTO_TCP), socket.socket(type=socket.SOCK_DGRAM)
     unshare(CLONE_NEWNET)
     ip([f'link add relay type veth peer name hosts netns {hosts}', 'link set relay up', 'address add 192.0.2.1/24 dev relay',
-        'address add 2001:db8::1/64 dev relay nodad', f'route add default via {NAME_SERVER}', 'route add ::/0 via 2001:db8::53'])
+        'address add 2001:db8::1/64 dev relay nodad', f'route add default via {NAME_SERVER}', 'route add ::/0 via 2001:db8::53',
+        *(f'address add {address}/32 dev lo' for address in pool(pool_size))])
     ip(['link set hosts up', f'address add {NAME_SERVER}/24 dev hosts', 'address add 2001:db8::53/64 dev hosts nodad',
-        f'route add local {LIVE} dev lo', f'route add blackhole {DEAD}', f'route add blackhole {DEAD_IPV6}'], 'nsenter', f'--net={hosts}')
+        f'route add {POOL} via 192.0.2.1', f'route add local {LIVE} dev lo', f'route add blackhole {DEAD}', f'route add blackhole {DEAD_IPV6}'], 'nsenter', f'--net={hosts}')
     smtp.bind(('', 25))
     dns.setsockopt(socket.SOL_SOCKET, 33, 8 << 20)  # SO_RCVBUFFORCE, because this process also has other work.
     dns.bind((NAME_SERVER, 53))
@@ -160,6 +167,14 @@ class Internet:
             earlier.append(number)
             found.append(f'r{len(self.kinds)}@{self.publish(kind, number)}')
             self.kinds[found[-1]] = kind
+        return found
+
+    def spread(self, count, receivers):
+        """Returns new recipients that are spread evenly over small receivers, in random order."""
+        kind = next(kind for kind in KINDS if kind.name == 'small')
+        found = [f'r{index}@{self.publish(kind, index % receivers)}' for index in range(count)]
+        self.kinds.update(dict.fromkeys(found, kind))
+        self.random.shuffle(found)
         return found
 
     def publish(self, kind, number):

@@ -391,11 +391,11 @@ class Nodes:
     ports of SMTP, HTTP and the admin API."""
 
     def __init__(self, count, directory, sink_port, java_options='', shards=1, settings='', zones='', connections=50, build=ROOT, dkim_key=None, tls=False,
-                 smtp='', replicas=None, limited=False, memory_mib=0):
+                 smtp='', replicas=None, limited=False, memory_mib=0, pool=()):
         """sink_port: next hop, or None for MX records; settings: additional sections of every mailraft.yaml; zones: additional zones, as YAML; connections: connection limit
         of the zone "default"; build: checkout whose program the nodes run; dkim_key: private key that signs all mail; tls: whether the nodes have certificates, which join() needs;
         smtp: additional settings of the SMTP listener; replicas: nodes that store each shard, if not the default;
-        limited: whether each node has Limits; memory_mib: their limit of memory, if any."""
+        limited: whether each node has Limits; memory_mib: their limit of memory, if any; pool: addresses of the zone "default"."""
         self.directory = Path(directory)
         self.program = built(build)
         self.java_options = java_options
@@ -407,6 +407,7 @@ class Nodes:
         self.http = [free_port() for _ in range(count)]
         self.admin = [free_port() for _ in range(count)]
         peers = ', '.join(f'n{n + 1}: "127.0.0.1:{port}"' for n, port in enumerate(self.raft))
+        sources = 'pool: [' + ', '.join(f'{{ address: {address} }}' for address in pool) + '], ' if pool else ''
         self.tls = certificate(self.directory).setting if tls else ''
         secrets_key = self.directory / 'secrets.key'
         try:
@@ -423,7 +424,7 @@ smtp: {{ listen: "127.0.0.1:{self.ports[n]}", hostname: n{n + 1}.example, {smtp}
 http: {{ listen: "127.0.0.1:{self.http[n]}" }}
 admin: {{ listen: "127.0.0.1:{self.admin[n]}" }}
 zones:
-  default: {{ {f'connections: {connections}, ' if connections else ''}{f'host: 127.0.0.1, port: {sink_port}' if sink_port else ''} }}
+  default: {{ {sources}{f'connections: {connections}, ' if connections else ''}{f'host: 127.0.0.1, port: {sink_port}' if sink_port else ''} }}
   {zones}
 {settings}''')
                 self.processes.append(None)

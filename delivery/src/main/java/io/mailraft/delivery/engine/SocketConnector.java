@@ -1,6 +1,5 @@
 package io.mailraft.delivery.engine;
 
-import io.mailraft.api.log.Attempt;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.proxy.ProxyException;

@@ -1,6 +1,5 @@
 package io.mailraft.delivery.schedule.simulation;
 
-import io.mailraft.api.log.Attempt;
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.receiver.ReceiverSettings;
 import io.mailraft.config.receiver.ReplyCategory;
