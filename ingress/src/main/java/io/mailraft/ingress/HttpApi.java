@@ -23,7 +23,6 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.queue.QueueMessages;
-import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.AccessControl;
 import java.util.function.UnaryOperator;
@@ -54,17 +53,14 @@ public final class HttpApi implements AutoCloseable {
     MailraftConfig config = node.config();
     queue = node.queue();
     AccessControl access = policy.access();
-    HeapBudget budget = path.heap();
     HttpSubmissionContext context = HttpSubmissionContext.of(config, path, access);
     calls =
         new BlockingCalls(
             HeapShare.HTTP_REQUESTS.capacity(2 * BlockingCalls.REQUEST_BYTES),
-            context.stallTimeout(),
-            context.requestTimeout(),
-            budget);
+            context.callSettings());
     liveStreams =
         new BlockingCalls(
-            LIVE_STREAMS_MAX, context.stallTimeout(), context.requestTimeout(), budget);
+            LIVE_STREAMS_MAX, context.callSettings());
     shared =
         new SubmissionEndpoints(
             calls,

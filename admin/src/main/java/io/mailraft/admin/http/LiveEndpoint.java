@@ -98,8 +98,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
           "call: must be given 1 to " + CALLS_MAX + " times, like call=/v1/admin/status");
     }
     Account account =
-        exchange
-            .account()
+        Account.of(exchange.context())
             .orElseThrow(() ->
                 new ApiException(
                     HttpStatus.UNAUTHORIZED,
@@ -111,7 +110,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
       write(out, "retry: 1000\n\n");
       long start = System.nanoTime();
       long lastWrite = start;
-      while (exchange.isLoginValid() && System.nanoTime() - start < STREAM_MAX.toNanos()) {
+      while (Account.isCurrent(exchange.context()) && System.nanoTime() - start < STREAM_MAX.toNanos()) {
         for (String call : watched) {
           Shared shared = new Shared(account.name(), account.rights(), call);
           Event event = exchange.inContext(() -> events.get(shared, this::event));

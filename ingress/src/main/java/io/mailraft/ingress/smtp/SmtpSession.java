@@ -16,6 +16,7 @@ import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.runtime.tls.TlsParameters;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.ClientNetwork;
 import io.mailraft.security.auth.ListenerSecurity;
@@ -259,7 +260,7 @@ final class SmtpSession {
     extended = false;
     account = Optional.empty();
     HeapReservation heap =
-        listenerContext.context().heap().spareShare(ClientNetwork.name(account, client()));
+        listenerContext.context().heap().spareShare(ClientNetwork.name(account.map(Account::id), client()));
     tlsHeap = Optional.of(heap);
     if (!channel.startTls(
         identity,
@@ -449,7 +450,7 @@ final class SmtpSession {
         helo.orElse(""),
         protocol(smtpUtf8),
         account.map(Account::id).orElse(""),
-        channel.tls().map(TlsIdentity::words).orElse(""),
+        channel.tls().map(TlsParameters::words).orElse(""),
         listenerContext.config().trustRouting()
             || account.filter(Account::trustRouting).isPresent(),
         rights());
@@ -518,7 +519,7 @@ final class SmtpSession {
 
   /** Returns a new memory reservation for the next transaction. */
   HeapReservation heap() {
-    return listenerContext.context().heap().share(ClientNetwork.name(account, client()));
+    return listenerContext.context().heap().share(ClientNetwork.name(account.map(Account::id), client()));
   }
 
   ListenerContext listenerContext() {

@@ -1,14 +1,13 @@
 package io.mailraft.ingress.submission;
 
-import com.google.common.base.Splitter;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.plugin.Client;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.tls.TlsParameters;
 import java.net.InetAddress;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -46,21 +45,9 @@ public record ClientInfo(
 
   /** Returns the client in the form for plugins. */
   public Client forHooks(String listener) {
-    return new Client(listener, origin, protocol, helo, AccountIds.userName(user), tlsOf(tls));
-  }
-
-  /**
-   * Returns the parameters of TLS in the text that an envelope stores.
-   *
-   * @param words like {@code version=TLSv1.3 cipher=TLS_AES_256_GCM_SHA384}; empty without TLS
-   */
-  public static Optional<Client.Tls> tlsOf(String words) {
-    if (words.isEmpty()) {
-      return Optional.empty();
-    }
-    Map<String, String> values = Splitter.on(' ').withKeyValueSeparator('=').split(words);
-    return Optional.of(
-        new Client.Tls(values.getOrDefault("version", ""), values.getOrDefault("cipher", "")));
+    Optional<Client.Tls> session =
+        TlsParameters.of(tls).map(used -> new Client.Tls(used.version(), used.cipher()));
+    return new Client(listener, origin, protocol, helo, AccountIds.userName(user), session);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.mailraft.security.auth;
 
 import io.mailraft.config.value.AsciiCase;
-import io.mailraft.security.account.Account;
 import java.net.InetAddress;
 import java.util.HexFormat;
 import java.util.Optional;
@@ -14,9 +13,9 @@ public final class ClientNetwork {
   private ClientNetwork() {}
 
   /** Returns the key for limits per client: the account, or the network without an account. */
-  public static String name(Optional<Account> account, InetAddress client) {
-    return account
-        .map(known -> "account " + AsciiCase.lower(known.id()))
+  public static String name(Optional<String> accountId, InetAddress client) {
+    return accountId
+        .map(id -> "account " + AsciiCase.lower(id))
         .orElseGet(() -> "address " + of(client));
   }
 

@@ -26,7 +26,6 @@ import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLSession;
 
 /**
  * Certificate and private key of a listener, from files or from ACME. After a change, connections
@@ -178,11 +177,6 @@ public final class TlsIdentity {
   /** Returns the provider for Armeria, which calls it at each handshake. */
   public TlsProvider provider() {
     return serverName -> current().keys().select(serverName);
-  }
-
-  /** Returns the negotiated version and cipher in the form that envelopes store. */
-  public static String words(SSLSession session) {
-    return "version=" + session.getProtocol() + " cipher=" + session.getCipherSuite();
   }
 
   /**

@@ -4,11 +4,8 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
-import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.limit.KeyedPermits;
-import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,34 +21,22 @@ public final class BlockingCalls implements AutoCloseable {
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
   private final KeyedPermits uploads;
   private final KeyedPermits reads;
-  private final Duration stallTimeout;
-  private final Duration bodyTimeout;
-  private final HeapBudget heap;
+  private final CallSettings settings;
   private final boolean isForStreams;
 
   /** Handler of one kind of request. */
   @FunctionalInterface
   public interface Call {
-    /**
-     * Serves a request.
-     *
-     * @throws IOException if the request fails; an {@link ApiException} determines the error
-     *     response
-     * @throws QueueException if the queue rejects the request
-     */
-    void serve(HttpCall exchange) throws IOException, QueueException;
+    /** Serves a request. {@link CallSettings#errorMapper} gets all exceptions. */
+    void serve(HttpCall exchange) throws Exception;
   }
 
   /**
    * @param concurrentMax limit of concurrent POST requests, and of all others; further requests get
    *     503, or 429 if their client already uses many of them
-   * @param stallTimeout longest time without data from a client
-   * @param bodyTimeout longest time for a complete body
-   * @param heap memory for the data that requests hold
    */
-  public BlockingCalls(
-      int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
-    this(concurrentMax, stallTimeout, bodyTimeout, heap, false);
+  public BlockingCalls(int concurrentMax, CallSettings settings) {
+    this(concurrentMax, settings, false);
   }
 
   /**
@@ -59,23 +44,15 @@ public final class BlockingCalls implements AutoCloseable {
    * few of them interrupts the oldest call of the account that has the most. All clients without an
    * account count as one, because one client can have many addresses.
    */
-  public static BlockingCalls forStreams(
-      int concurrentMax, Duration stallTimeout, Duration bodyTimeout, HeapBudget heap) {
-    return new BlockingCalls(concurrentMax, stallTimeout, bodyTimeout, heap, true);
+  public static BlockingCalls forStreams(int concurrentMax, CallSettings settings) {
+    return new BlockingCalls(concurrentMax, settings, true);
   }
 
-  private BlockingCalls(
-      int concurrentMax,
-      Duration stallTimeout,
-      Duration bodyTimeout,
-      HeapBudget heap,
-      boolean isForStreams) {
+  private BlockingCalls(int concurrentMax, CallSettings settings, boolean isForStreams) {
     this.isForStreams = isForStreams;
-    this.heap = heap;
     this.uploads = new KeyedPermits(concurrentMax, HeapShare.HTTP_REQUESTS, REQUEST_BYTES);
     this.reads = new KeyedPermits(concurrentMax, HeapShare.HTTP_REQUESTS, REQUEST_BYTES);
-    this.stallTimeout = stallTimeout;
-    this.bodyTimeout = bodyTimeout;
+    this.settings = settings;
   }
 
   /** Returns a service that runs the call, with errors in the plain format. */
@@ -90,11 +67,11 @@ public final class BlockingCalls implements AutoCloseable {
    */
   public HttpService service(Call call, ErrorFormat errors) {
     return (context, request) -> {
-      HttpCall exchange = new HttpCall(context, request, errors, stallTimeout, bodyTimeout, heap);
+      HttpCall exchange = new HttpCall(context, request, errors, settings);
       // A slow upload can occupy its permit for a long time. Separate limits keep other requests
       // possible.
       KeyedPermits limiter = context.method() == HttpMethod.POST ? uploads : reads;
-      String client = isForStreams && exchange.account().isEmpty() ? "" : exchange.clientName();
+      String client = isForStreams && settings.accountId().apply(context).isEmpty() ? "" : exchange.clientName();
       CompletableFuture<Thread> thread = new CompletableFuture<>();
       Runnable interrupt =
           () -> {
@@ -121,13 +98,13 @@ public final class BlockingCalls implements AutoCloseable {
         ofClient
             ? "this client has too many concurrent requests; try again later"
             : "the node is at its limit of concurrent requests; try again later",
-        Optional.of(ErrorMapper.SOON));
+        Optional.of(Duration.ofSeconds(1)));
   }
 
   private static void run(Call call, HttpCall exchange, KeyedPermits.Permit permit) {
     try {
       call.serve(exchange);
-    } catch (IOException | QueueException | RuntimeException e) {
+    } catch (Exception e) {
       exchange.fail(e);
     } finally {
       permit.release();

@@ -19,7 +19,7 @@ public final class ErrorMapper {
   private static final Logger LOG = LoggerFactory.getLogger(ErrorMapper.class);
 
   /** Values of Retry-After. */
-  static final Duration SOON = Duration.ofSeconds(1);
+  private static final Duration SOON = Duration.ofSeconds(1);
 
   private static final Duration LATER = Duration.ofSeconds(5);
   private static final Duration MUCH_LATER = Duration.ofSeconds(60);

@@ -22,11 +22,9 @@ import io.mailraft.mail.InputException;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.runtime.json.Json;
-import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
-import io.mailraft.security.account.Account;
+import io.mailraft.runtime.tls.TlsParameters;
 import io.mailraft.security.auth.ClientNetwork;
-import io.mailraft.security.auth.TlsIdentity;
 import io.netty.util.AttributeKey;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -60,9 +58,7 @@ public final class HttpCall {
   private final ServiceRequestContext context;
   private final HttpRequest request;
   private final ErrorFormat errors;
-  private final Duration stallTimeout;
-  private final Duration bodyTimeout;
-  private final HeapBudget budget;
+  private final CallSettings settings;
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private Optional<RequestBodyStream> body = Optional.empty();
 
@@ -81,15 +77,11 @@ public final class HttpCall {
       ServiceRequestContext context,
       HttpRequest request,
       ErrorFormat errors,
-      Duration stallTimeout,
-      Duration bodyTimeout,
-      HeapBudget budget) {
-    this.budget = budget;
+      CallSettings settings) {
     this.context = context;
     this.request = request;
     this.errors = errors;
-    this.stallTimeout = stallTimeout;
-    this.bodyTimeout = bodyTimeout;
+    this.settings = settings;
   }
 
   /** Completes with the response. */
@@ -176,20 +168,12 @@ public final class HttpCall {
 
   /** Returns the key for limits per client: the account, or else the network of the address. */
   public String clientName() {
-    return ClientNetwork.name(account(), client());
+    return ClientNetwork.name(settings.accountId().apply(context), client());
   }
 
-  /** Returns the authenticated account; empty if the client has not authenticated. */
-  public Optional<Account> account() {
-    return Account.of(context);
-  }
-
-  /**
-   * Returns whether the login of the client is still valid. Streams must end if it is not, because
-   * the account may have been removed.
-   */
-  public boolean isLoginValid() {
-    return Account.isCurrent(context);
+  /** Returns Armeria's context of the request, which has the login of the client. */
+  public ServiceRequestContext context() {
+    return context;
   }
 
   /**
@@ -206,7 +190,7 @@ public final class HttpCall {
 
   /** Returns the TLS version and cipher of the connection; empty without TLS. */
   public String tls() {
-    return Optional.ofNullable(context.sslSession()).map(TlsIdentity::words).orElse("");
+    return Optional.ofNullable(context.sslSession()).map(TlsParameters::words).orElse("");
   }
 
   /** Returns the body from its first byte. Must be called only once. */
@@ -216,7 +200,7 @@ public final class HttpCall {
     }
     RequestBodyStream opened =
         new RequestBodyStream(
-            request, context.eventLoop(), stallTimeout, bodyTimeout, keptBodyBytes);
+            request, context.eventLoop(), settings.stallTimeout(), settings.bodyTimeout(), keptBodyBytes);
     body = Optional.of(opened);
     return opened;
   }
@@ -336,7 +320,7 @@ public final class HttpCall {
    */
   public void hold(long bytes) throws InputException {
     if (bytes > heldBytes) {
-      heap = heap.or(() -> Optional.of(budget.share(clientName())));
+      heap = heap.or(() -> Optional.of(settings.heap().share(clientName())));
       InputException.take(heap.orElseThrow(), bytes - heldBytes, () -> "the requested data");
       heldBytes = bytes;
     }
@@ -382,14 +366,14 @@ public final class HttpCall {
     length.ifPresent(headers::contentLength);
     writer.write(headers.build());
     answer.complete(writer);
-    ResponseStream opened = new ResponseStream(writer, stallTimeout);
+    ResponseStream opened = new ResponseStream(writer, settings.stallTimeout());
     stream = Optional.of(opened);
     return opened;
   }
 
   /** Sends the error response to an exception of the call. */
   void fail(Exception thrown) {
-    ApiError error = ErrorMapper.of(thrown, context.method() + " " + context.path());
+    ApiError error = settings.errorMapper().apply(thrown, context.method() + " " + context.path());
     if (!(thrown instanceof ClientDisconnectedException)) {
       beforeFailure.accept(error);
     }

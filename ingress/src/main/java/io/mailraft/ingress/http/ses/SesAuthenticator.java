@@ -12,7 +12,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.server.HttpCall;
-import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.memory.HeapShare;
@@ -61,13 +60,10 @@ public final class SesAuthenticator implements AutoCloseable {
     this.shared = shared;
     this.authenticator = access.authenticator();
     this.keys = access.sesKeys();
-    HttpSubmissionContext context = shared.context();
     this.calls =
         new BlockingCalls(
             HeapShare.HTTP_REQUESTS.capacity(4 * BlockingCalls.REQUEST_BYTES),
-            context.stallTimeout(),
-            context.requestTimeout(),
-            context.heap());
+            shared.context().callSettings());
   }
 
   /** Makes this object available to the authentication of a server, through {@link #of}. */

@@ -57,8 +57,7 @@ final class SesQuota {
 
   private void getAccount(HttpCall exchange) throws IOException {
     boolean suspended =
-        exchange
-            .account()
+        Account.of(exchange.context())
             .flatMap(
                 own -> queue.cluster().targets().find(SuspensionTarget.Kind.ACCOUNT, own.name()))
             .isPresent();
@@ -72,10 +71,10 @@ final class SesQuota {
   }
 
   private Map<String, Long> quota(HttpCall exchange) throws ApiException {
-    if (exchange.account().isEmpty()) {
+    if (Account.of(exchange.context()).isEmpty()) {
       return quota(UNLIMITED, RATE_DEFAULT, 0);
     }
-    Account account = exchange.account().orElseThrow();
+    Account account = Account.of(exchange.context()).orElseThrow();
     long nowMillis = shared.context().clock().millis();
     List<QuotaUsage> quotas =
         QuotaUsage.ofAccount(queue.control().quotas(), queue.quotas(), account.id(), nowMillis)

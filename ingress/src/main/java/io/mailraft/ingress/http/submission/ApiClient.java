@@ -39,7 +39,7 @@ public record ApiClient(
    * @throws InputException if the user name or address is invalid
    */
   public static ApiClient of(HttpCall exchange, boolean trusted) throws InputException {
-    Optional<Account> account = exchange.account();
+    Optional<Account> account = Account.of(exchange.context());
     boolean trust = trusted || account.filter(Account::trustRouting).isPresent();
     Optional<String> user = exchange.header(USER).filter(given -> trust && account.isEmpty());
     Optional<String> origin = exchange.header(ORIGIN).filter(given -> trust);

@@ -81,7 +81,7 @@ public final class CallAudit {
       return;
     }
     isWritten = true;
-    Optional<Account> account = exchange.account();
+    Optional<Account> account = Account.of(exchange.context());
     log.add(
         new Audit.Call(
             account.map(Account::name).orElse(NO_ACCOUNT),

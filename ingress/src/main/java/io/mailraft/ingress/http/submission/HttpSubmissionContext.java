@@ -3,6 +3,8 @@ package io.mailraft.ingress.http.submission;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.MessageLimits;
+import io.mailraft.ingress.http.server.CallSettings;
+import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.ingress.submission.SubmissionContext;
@@ -10,9 +12,9 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.runtime.memory.HeapBudget;
+import io.mailraft.security.account.Account;
 import io.mailraft.security.account.Reservations;
 import io.mailraft.security.auth.AccessControl;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -57,9 +59,8 @@ public record HttpSubmissionContext(
 
   /** Returns the rights of the client of a request. */
   public SenderRights rights(HttpCall exchange) {
-    return exchange
-        .account()
-        .map(account -> SenderRights.of(account, exchange::isLoginValid, reserved))
+    return Account.of(exchange.context())
+        .map(account -> SenderRights.of(account, () -> Account.isCurrent(exchange.context()), reserved))
         .orElseGet(() ->
             SenderRights.withoutAccount(
                 AnonymousRights.maySend(listener, exchange), listener.auth(), reserved));
@@ -79,14 +80,14 @@ public record HttpSubmissionContext(
     return limits().maxRecipients();
   }
 
-  /** Returns the longest time without data from a client. */
-  public Duration stallTimeout() {
-    return listener.readTimeout();
-  }
-
-  /** Returns the longest time for a complete request. */
-  public Duration requestTimeout() {
-    return listener.dataTimeout();
+  /** Returns the settings of the HTTP server for the calls of this listener. */
+  public CallSettings callSettings() {
+    return new CallSettings(
+        listener.readTimeout(),
+        listener.dataTimeout(),
+        heap(),
+        request -> Account.of(request).map(Account::id),
+        ErrorMapper::of);
   }
 
   /** Returns the heap budget of requests. */

@@ -76,7 +76,7 @@ public final class QueueAccess {
    * @throws ApiException if the right is missing; the message names the setting
    */
   void check(HttpCall exchange, AccessRight right) throws ApiException {
-    Optional<Account> account = exchange.account();
+    Optional<Account> account = Account.of(exchange.context());
     if (account.isPresent()
         && !has(account.get(), right)
         && !has(account.get(), AccessRight.MANAGE)) {
@@ -94,7 +94,7 @@ public final class QueueAccess {
    * Checks that a client can read the state of single messages, at least of its own submissions.
    */
   void checkStatus(HttpCall exchange) throws ApiException {
-    if (exchange.account().filter(account -> has(account, AccessRight.SEND)).isEmpty()) {
+    if (Account.of(exchange.context()).filter(account -> has(account, AccessRight.SEND)).isEmpty()) {
       check(exchange, AccessRight.READ);
     }
   }
@@ -133,8 +133,7 @@ public final class QueueAccess {
 
   /** Returns whether the client may know about the mail of all owners. */
   public boolean readsAll(HttpCall exchange) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .map(account -> has(account, AccessRight.READ))
         .orElseGet(() -> !accounts.getAsBoolean());
   }
@@ -164,7 +163,7 @@ public final class QueueAccess {
    */
   public void checkRetry(HttpCall exchange, MessageId id, int seq, Instant now)
       throws ApiException {
-    if (exchange.account().filter(account -> !has(account, AccessRight.OPERATE)).isEmpty()) {
+    if (Account.of(exchange.context()).filter(account -> !has(account, AccessRight.OPERATE)).isEmpty()) {
       return;
     }
     long lastMillis = 0;
@@ -220,7 +219,7 @@ public final class QueueAccess {
 
   private void checkReadsAll(HttpCall exchange) throws ApiException {
     check(exchange, AccessRight.READ);
-    Optional<Account> account = exchange.account();
+    Optional<Account> account = Account.of(exchange.context());
     if (account.isPresent() && !has(account.get(), AccessRight.READ)) {
       throw lacks(account.get(), AccessRight.READ);
     }
@@ -260,14 +259,13 @@ public final class QueueAccess {
           "read content",
           message.id().toString());
     } else if (!mayReadContent(exchange, message)) {
-      throw lacksRole(exchange.account().orElseThrow(), AccessRight.MANAGE);
+      throw lacksRole(Account.of(exchange.context()).orElseThrow(), AccessRight.MANAGE);
     }
   }
 
   /** Returns whether {@link #beginContentRead} would succeed. */
   public boolean mayReadContent(HttpCall exchange, OpenMessage message) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .map(account ->
             has(account, AccessRight.OPERATE)
                 || (has(account, AccessRight.MANAGE) && nonOwner(exchange, message).isEmpty()))
@@ -275,8 +273,7 @@ public final class QueueAccess {
   }
 
   private static Optional<Account> nonOwner(HttpCall exchange, OpenMessage message) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .filter(account -> !OwnerFilter.of(account.id()).includes(message.envelope()));
   }
 
@@ -323,7 +320,7 @@ public final class QueueAccess {
   public QueueBrowser operable(HttpCall exchange, MessageId id, String action)
       throws ApiException, QueueException {
     freshness().catchUpShardOf(id);
-    Optional<Account> account = exchange.account();
+    Optional<Account> account = Account.of(exchange.context());
     if (account.isPresent()
         && has(account.get(), AccessRight.READ)
         && !has(account.get(), AccessRight.OPERATE)
@@ -384,8 +381,7 @@ public final class QueueAccess {
     } else {
       check(exchange, right);
     }
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .map(account -> has(account, right) ? OwnerFilter.ALL : ownMessages(account))
         .orElse(OwnerFilter.WITHOUT_OWNER);
   }

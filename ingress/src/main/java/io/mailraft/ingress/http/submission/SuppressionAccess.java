@@ -61,16 +61,14 @@ public final class SuppressionAccess {
   /** Returns the id of an account that an entry of a file names. */
   public String id(HttpCall exchange, String name) {
     // The own name stands for the account of the login, also if that was replaced during the call.
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .filter(own -> own.name().equals(name))
         .map(Account::id)
         .orElseGet(() -> names.id(name));
   }
 
   private SuppressionList.Author author(HttpCall exchange) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .map(own -> names.author(own.id()))
         .orElse(SuppressionList.Author.CLIENT);
   }
@@ -158,7 +156,7 @@ public final class SuppressionAccess {
    * @throws ApiException if the client may not change this entry
    */
   public String writable(HttpCall exchange, Optional<String> requested) throws ApiException {
-    String own = exchange.account().map(Account::id).orElse(SuppressionList.ALL_ACCOUNTS);
+    String own = Account.of(exchange.context()).map(Account::id).orElse(SuppressionList.ALL_ACCOUNTS);
     String account =
         requested
             .map(name ->
@@ -170,7 +168,7 @@ public final class SuppressionAccess {
       throw new ApiException(
           HttpStatus.FORBIDDEN,
           "Forbidden",
-          exchange.account().isEmpty()
+          Account.of(exchange.context()).isEmpty()
               ? "the suppression list concerns the mail of accounts; authenticate as one"
               : "account "
                   + AccountIds.name(own)
@@ -193,15 +191,13 @@ public final class SuppressionAccess {
   /** Returns whether a client may change the entries of the account with an id. */
   public boolean isWritable(HttpCall exchange, String account) {
     return isOperator(exchange)
-        || exchange
-            .account()
+        || Account.of(exchange.context())
             .map(own -> own.id().equals(account))
             .orElse(!external.getAsBoolean() && account.equals(SuppressionList.ALL_ACCOUNTS));
   }
 
   private boolean isOperator(HttpCall exchange) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .map(account -> account.rights().contains(AccessRight.OPERATE))
         .orElse(!accounts.getAsBoolean());
   }

@@ -42,8 +42,7 @@ public final class AccountEndpoint implements BlockingCalls.Call {
   public void serve(HttpCall exchange) throws IOException {
     QueryParameters.of(exchange);
     Account account =
-        exchange
-            .account()
+        Account.of(exchange.context())
             .orElseThrow(() ->
                 new ApiException(
                     HttpStatus.FORBIDDEN,

@@ -112,8 +112,7 @@ public final class SelfService {
         right,
         exchange -> {
           Account account =
-              exchange
-                  .account()
+              Account.of(exchange.context())
                   .filter(known -> accounts.isKnown(known.id()))
                   .orElseThrow(() ->
                       new ApiException(

@@ -27,6 +27,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -102,8 +103,7 @@ final class SuppressionEndpoints {
 
   /** The client's own account exists, also if a hook or single sign-on has named it. */
   private static boolean isOwn(HttpCall exchange, String name) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .filter(own -> own.name().equals(name) || own.id().equals(name))
         .isPresent();
   }

@@ -9,7 +9,6 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
-import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -23,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -49,24 +49,21 @@ class BlockingCallsTest {
 
   @BeforeEach
   void start() {
-    BlockingCalls calls =
-        new BlockingCalls(CONCURRENT_MAX, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
-    BlockingCalls streams =
-        BlockingCalls.forStreams(
-            CONCURRENT_MAX, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
+    CallSettings settings =
+        new CallSettings(
+            TIMEOUT,
+            TIMEOUT,
+            new HeapBudget(HeapShare.SUBMISSIONS),
+            context -> Optional.ofNullable(context.request().headers().get("user")),
+            (_, request) -> ApiError.of(HttpStatus.INTERNAL_SERVER_ERROR, request));
+    BlockingCalls calls = new BlockingCalls(CONCURRENT_MAX, settings);
+    BlockingCalls streams = BlockingCalls.forStreams(CONCURRENT_MAX, settings);
     Server server =
         Server.builder()
             .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
             .service("/read", calls.service(this::read))
             .service("/stream", streams.service(this::stream))
             .service("/broken/{how}", calls.service(BlockingCallsTest::breakOff))
-            .decorator((delegate, context, request) -> {
-              String user = request.headers().get("user");
-              if (user != null) {
-                new Account(user, false).attachTo(context, () -> true);
-              }
-              return delegate.serve(context, request);
-            })
             .build();
     server.start().join();
     open.push(calls);

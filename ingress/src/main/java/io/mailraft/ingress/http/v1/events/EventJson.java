@@ -13,9 +13,7 @@ import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.config.value.TextForm;
-import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.mail.smtp.NoMailReply;
-import io.mailraft.plugin.Client;
 import io.mailraft.policy.suppression.AutomaticSuppression;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
@@ -25,6 +23,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.tls.TlsParameters;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -247,7 +246,7 @@ public final class EventJson {
     text(json, "helo", envelope.getHelo());
     text(json, "protocol", envelope.getProtocol());
     text(json, "user", MessageOwner.userName(envelope));
-    Optional<Client.Tls> tls = ClientInfo.tlsOf(envelope.getTls());
+    Optional<TlsParameters> tls = TlsParameters.of(envelope.getTls());
     if (tls.isPresent()) {
       json.writeObjectFieldStart("tls");
       json.writeStringField("version", tls.get().version());

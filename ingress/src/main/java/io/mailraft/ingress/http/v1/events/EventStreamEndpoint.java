@@ -15,6 +15,7 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.runtime.json.Json;
+import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -77,7 +78,7 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
         boolean gap = gaps.check(cursor, page).isPresent();
         cursor = page.end();
         read.endPage();
-        if (!exchange.isLoginValid()) {
+        if (!Account.isCurrent(exchange.context())) {
           return; // The client reconnects, and its credentials are checked again.
         }
         if (gap) {

@@ -29,12 +29,7 @@ public final class EventsApi implements AutoCloseable {
    */
   public EventsApi(SubmissionEndpoints shared, Supplier<ClusterState> cluster) {
     this.shared = shared;
-    this.streams =
-        BlockingCalls.forStreams(
-            STREAMS_MAX,
-            shared.context().stallTimeout(),
-            shared.context().requestTimeout(),
-            shared.context().heap());
+    this.streams = BlockingCalls.forStreams(STREAMS_MAX, shared.context().callSettings());
     this.statistics = new StatisticsEndpoint(shared.access());
     EventJson events = new EventJson(cluster);
     this.messages = new MessageEndpoints(shared.access(), shared.context(), events);

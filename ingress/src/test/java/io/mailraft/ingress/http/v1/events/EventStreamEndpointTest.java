@@ -10,6 +10,8 @@ import io.mailraft.config.ConfigLoader;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.ingress.http.server.CallSettings;
+import io.mailraft.ingress.http.server.ErrorMapper;
 import io.mailraft.ingress.http.submission.CursorCipher;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.queue.LoneQueue;
@@ -26,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -65,8 +68,10 @@ class EventStreamEndpointTest {
         new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false, _ -> {});
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
-    try (BlockingCalls calls =
-            new BlockingCalls(4, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
+    HeapBudget heap = new HeapBudget(HeapShare.SUBMISSIONS);
+    CallSettings settings =
+        new CallSettings(TIMEOUT, TIMEOUT, heap, _ -> Optional.empty(), ErrorMapper::of);
+    try (BlockingCalls calls = new BlockingCalls(4, settings);
         Server server =
             Server.builder()
                 .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
