@@ -84,7 +84,7 @@ public final class StatisticsCollector {
   private final CountStore store;
   private final List<RaftGroupHandle> shards;
   private final ShardProposer proposer;
-  private final WarmUps warmUps;
+  private final WarmUpResults.Reviewer warmUps;
   private final InstantSource clock;
 
   /** By shard: log index before which this node knows that the journal has no rows. */
@@ -102,7 +102,7 @@ public final class StatisticsCollector {
       KeyValueStore entries,
       List<RaftGroupHandle> shards,
       ShardProposer proposer,
-      WarmUps warmUps,
+      WarmUpResults.Reviewer warmUps,
       InstantSource clock) {
     this.entries = entries;
     this.store = new CountStore(entries);

@@ -11,6 +11,7 @@ import io.mailraft.config.zone.WarmUp;
 import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
+import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Counts.Counter;
@@ -42,6 +43,15 @@ final class WarmUpResults {
   private final Map<String, WarmUp> warmUps;
   private final long day;
   private final Map<WarmUpKey, Entry> changed = new HashMap<>();
+
+  /** Owner of the warm-ups, for which the collector gathers the results. */
+  public interface Reviewer {
+    /** Returns an empty addition to the results of a day; nothing before the document is read. */
+    Optional<WarmUpResults> results(long day);
+
+    /** Decides about the steps. All results before the given day are collected. */
+    void review(long today) throws QueueException;
+  }
 
   private record Entry(long revision, List<Long> nextIndexes, WarmUpDay results) {}
 

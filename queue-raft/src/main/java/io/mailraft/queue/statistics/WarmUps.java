@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <p>A state names the day for which it was decided, and is replaced only if it has not changed
  * since it was read. So each day counts once, even if two nodes believe that they lead.
  */
-public final class WarmUps {
+public final class WarmUps implements WarmUpResults.Reviewer {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUps.class);
   private static final Namespace<StoredWarmUp> NAMESPACE = ControlStateMachine.WARM_UPS;
 
@@ -80,8 +80,8 @@ public final class WarmUps {
     return clock.millis() / CountStore.DAY_MILLIS;
   }
 
-  /** Returns an empty addition to the results of a day; nothing before the document is read. */
-  Optional<WarmUpResults> results(long day) {
+  @Override
+  public Optional<WarmUpResults> results(long day) {
     return assignment.get().map(now -> new WarmUpResults(entries, now.settings(), day));
   }
 
@@ -90,7 +90,8 @@ public final class WarmUps {
    *
    * @param today day before which all results are collected
    */
-  void review(long today) throws QueueException {
+  @Override
+  public void review(long today) throws QueueException {
     Optional<NodeAssignment> now = assignment.get();
     if (now.isEmpty()) {
       return;
