@@ -8,7 +8,6 @@ import io.mailraft.config.value.Dates;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.runtime.json.Json;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -108,15 +107,9 @@ public final class OptionsBuilder {
 
   /** Parses metadata. Returns empty if the text is no JSON object, or is too long. */
   public static Optional<ObjectNode> parseMetadata(String object) {
-    byte[] text = object.getBytes(StandardCharsets.UTF_8);
-    if (text.length == 0 || text.length > SubmissionOptions.METADATA_BYTES_MAX) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(Json.parse(text));
-    } catch (IOException e) {
-      return Optional.empty(); // The caller decides whether this is an error.
-    }
+    return object.getBytes(StandardCharsets.UTF_8).length > SubmissionOptions.METADATA_BYTES_MAX
+        ? Optional.empty()
+        : Json.parseObject(object);
   }
 
   private boolean offer(String name, JsonNode value) {

@@ -3,13 +3,11 @@ package io.mailraft.policy.suppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.config.feedback.SuppressionSettings;
-import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.policy.suppression.SuppressionList.Author;
-import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.flow.AccountIds;
@@ -101,7 +99,7 @@ public final class AutomaticSuppression implements OutcomeSink {
     }
     Claim claim = bounced.claim();
     if (claim.isCopy()
-        || !isBadAddress(
+        || !SuppressedAddress.isBadAddress(
             claim.message().sender(),
             !claim.message().isReport() && !claim.flow().sender().owner().isEmpty(),
             claim.recipient())) {
@@ -122,7 +120,7 @@ public final class AutomaticSuppression implements OutcomeSink {
    * @param message id of the message that was returned
    */
   public Optional<Suppression> unknownRecipient(String recipient, String account, String message) {
-    if (isVariant(recipient)) {
+    if (SuppressedAddress.isVariant(recipient)) {
       return Optional.empty();
     }
     return settings
@@ -238,28 +236,6 @@ public final class AutomaticSuppression implements OutcomeSink {
           AccountIds.name(added.get(first).getAccount()),
           problems.get(first));
     }
-  }
-
-  /** Returns whether an address counts as bad after a host has said that it does not exist. */
-  public static boolean isBadAddress(Envelope message, String recipient) {
-    boolean ofAccount = !MessageOwner.isReport(message) && MessageOwner.of(message).isPresent();
-    return isBadAddress(message.getSender(), ofAccount, recipient);
-  }
-
-  /**
-   * Some hosts refuse bounces to valid addresses, and strangers choose where reports go. But an
-   * account must not avoid its entries with the null sender.
-   */
-  private static boolean isBadAddress(String sender, boolean ofAccount, String recipient) {
-    return (ofAccount || !sender.isEmpty()) && !isVariant(recipient);
-  }
-
-  /**
-   * A host can refuse an unusual spelling of a domain. An entry would stop mail to the usual one.
-   * Only mail that release 0.1 has queued can have such a spelling.
-   */
-  private static boolean isVariant(String recipient) {
-    return DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1));
   }
 
   private void addWaiting() throws QueueException {

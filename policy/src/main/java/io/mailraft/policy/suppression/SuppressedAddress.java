@@ -1,7 +1,10 @@
 package io.mailraft.policy.suppression;
 
+import io.mailraft.api.log.Envelope;
 import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.value.DomainName;
+import io.mailraft.queue.model.MessageOwner;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -13,7 +16,7 @@ import java.util.stream.Stream;
  * <p>Release 0.1 stored local parts as they were typed. Such entries can be removed, and stop the
  * mail to an address like {@code a..b@example.com}, whose normal form has quotes.
  */
-final class SuppressedAddress {
+public final class SuppressedAddress {
   private static final String WILDCARD = "*@";
 
   private SuppressedAddress() {}
@@ -66,5 +69,27 @@ final class SuppressedAddress {
   /** Returns the domain of a stored address, or a stored domain itself. */
   static String domainOf(String stored) {
     return stored.substring(stored.lastIndexOf('@') + 1);
+  }
+
+  /** Returns whether an address counts as bad after a host has said that it does not exist. */
+  public static boolean isBadAddress(Envelope message, String recipient) {
+    boolean ofAccount = !MessageOwner.isReport(message) && MessageOwner.of(message).isPresent();
+    return isBadAddress(message.getSender(), ofAccount, recipient);
+  }
+
+  /**
+   * Some hosts refuse bounces to valid addresses, and strangers choose where reports go. But an
+   * account must not avoid its entries with the null sender.
+   */
+  static boolean isBadAddress(String sender, boolean ofAccount, String recipient) {
+    return (ofAccount || !sender.isEmpty()) && !isVariant(recipient);
+  }
+
+  /**
+   * A host can refuse an unusual spelling of a domain. An entry would stop mail to the usual one.
+   * Only mail that release 0.1 has queued can have such a spelling.
+   */
+  static boolean isVariant(String recipient) {
+    return DomainName.isVariant(recipient.substring(recipient.lastIndexOf('@') + 1));
   }
 }

@@ -22,6 +22,8 @@ import java.io.OutputStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 
 /**
  * Writer of all JSON of a node, and strict parser of small JSON from other programs (I13). Messages
@@ -97,6 +99,17 @@ public final class Json {
       throw new IOException(
           "the answer is not valid JSON, or repeats a field (line %d, column %d)"
               .formatted(at.getLineNr(), at.getColumnNr()));
+    }
+  }
+
+  /** Parses a text. Returns empty if the text is no JSON object. */
+  public static Optional<ObjectNode> parseObject(String text) {
+    try {
+      return text.isEmpty()
+          ? Optional.empty()
+          : Optional.of(parse(text.getBytes(StandardCharsets.UTF_8)));
+    } catch (IOException _) {
+      return Optional.empty(); // The caller decides whether this is an error.
     }
   }
 

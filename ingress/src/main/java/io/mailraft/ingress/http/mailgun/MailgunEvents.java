@@ -6,8 +6,8 @@ import com.google.common.base.CharMatcher;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.api.stored.StoredEvent;
+import io.mailraft.config.address.MailAddress;
 import io.mailraft.ingress.http.v1.events.EventJson;
-import io.mailraft.ingress.submission.OptionsBuilder;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.queue.model.MessageEvent;
@@ -113,11 +113,12 @@ public final class MailgunEvents {
 
   /** Ghost finds a member only by the exact address, such as one with a domain in Unicode. */
   private static String spelling(String address, Envelope envelope) {
-    return Optional.of(envelope.getMetadata())
-        .filter(metadata -> metadata.contains(SPELLING))
-        .flatMap(OptionsBuilder::parseMetadata)
+    if (!envelope.getMetadata().contains(SPELLING)) {
+      return address;
+    }
+    return Json.parseObject(envelope.getMetadata())
         .map(metadata -> metadata.path(SPELLING).asText())
-        .filter(written -> BatchRecipient.key(written).equals(address))
+        .filter(written -> MailAddress.normalized(written).equals(address))
         .orElse(address);
   }
 

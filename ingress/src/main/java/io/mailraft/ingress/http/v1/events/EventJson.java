@@ -14,7 +14,7 @@ import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.smtp.NoMailReply;
-import io.mailraft.policy.suppression.AutomaticSuppression;
+import io.mailraft.policy.suppression.SuppressedAddress;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.Flows;
@@ -140,7 +140,7 @@ public final class EventJson {
             && !what.hasAttempt()
             && NoMailReply.matches(what.getReply());
     return (what.getAddressUnknown() || takesNoMail)
-        && AutomaticSuppression.isBadAddress(event.message().envelope(), event.recipient());
+        && SuppressedAddress.isBadAddress(event.message().envelope(), event.recipient());
   }
 
   /** Returns the enhanced status code of a reply. A late bounce can begin with this code. */
