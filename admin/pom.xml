@@ -34,10 +34,6 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-plugin-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-mail</artifactId>
     </dependency>
     <dependency>

@@ -22,10 +22,6 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-router</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-plugin-api</artifactId>
     </dependency>
     <dependency>

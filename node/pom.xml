@@ -34,10 +34,6 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-plugin-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-mail</artifactId>
     </dependency>
     <dependency>
@@ -117,6 +113,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
       <type>test-jar</type>
@@ -138,11 +139,6 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-ingress</artifactId>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.networknt</groupId>
-      <artifactId>json-schema-validator</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -14,6 +14,10 @@
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-runtime</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-config</artifactId>
     </dependency>
     <dependency>

@@ -2,9 +2,9 @@ package io.mailraft.config;
 
 import io.mailraft.config.node.ClusterConfig;
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;

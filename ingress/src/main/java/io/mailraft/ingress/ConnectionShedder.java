@@ -1,8 +1,8 @@
 package io.mailraft.ingress;
 
+import io.mailraft.runtime.limit.ClientNetwork;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.ClientConnection;
-import io.mailraft.security.auth.ClientNetwork;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.lang.ref.WeakReference;

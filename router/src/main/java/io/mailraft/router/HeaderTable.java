@@ -1,6 +1,7 @@
 package io.mailraft.router;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.config.zone.RoutingHeaders;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

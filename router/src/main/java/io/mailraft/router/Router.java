@@ -1,8 +1,8 @@
 package io.mailraft.router;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.router.SkippedZone.Reason;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;

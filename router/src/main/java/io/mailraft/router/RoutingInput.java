@@ -1,6 +1,7 @@
 package io.mailraft.router;
 
 import io.mailraft.config.address.MailDomain;
+import io.mailraft.config.zone.RoutingHeaders;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.function.Predicate;

@@ -1,5 +1,6 @@
 package io.mailraft.router;
 
+import io.mailraft.config.zone.RoutingHeaders;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Map;

@@ -6,7 +6,7 @@ import com.google.common.base.Strings;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

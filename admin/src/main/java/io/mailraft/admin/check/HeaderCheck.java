@@ -1,8 +1,8 @@
 package io.mailraft.admin.check;
 
 import com.google.re2j.Pattern;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.header.HeaderFields;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayList;
 import java.util.List;
 

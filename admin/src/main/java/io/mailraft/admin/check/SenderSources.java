@@ -2,12 +2,12 @@ package io.mailraft.admin.check;
 
 import io.mailraft.admin.check.dns.Addresses;
 import io.mailraft.config.zone.PoolSource;
+import io.mailraft.config.zone.RoutingHeaders;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneRouting;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.router.Router;
-import io.mailraft.router.RoutingHeaders;
 import io.mailraft.router.RoutingInput;
 import io.mailraft.router.RoutingRule;
 import io.mailraft.router.ZoneDecision;

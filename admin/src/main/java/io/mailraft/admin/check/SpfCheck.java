@@ -11,7 +11,7 @@ import io.mailraft.admin.check.dns.TxtRecord;
 import io.mailraft.admin.check.spf.SpfEvaluation;
 import io.mailraft.admin.check.spf.SpfRecord;
 import io.mailraft.admin.check.spf.SpfResult;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package io.mailraft.config.address;
 
-import io.mailraft.config.value.TextForm;
+import io.mailraft.runtime.text.TextForm;
 import java.util.BitSet;
 
 /**

@@ -2,8 +2,8 @@ package io.mailraft.config.address;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,8 +1,8 @@
 package io.mailraft.config.address;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.HostNames;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.InetAddress;
 import java.util.Optional;
 

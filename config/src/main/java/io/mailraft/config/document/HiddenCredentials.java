@@ -1,9 +1,9 @@
 package io.mailraft.config.document;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.config.yaml.YamlText;
 import io.mailraft.runtime.file.TextFiles;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.mailraft.config.hook;
 
 import io.mailraft.config.hook.CheckResult.Kind;
 import io.mailraft.config.hook.HookLimits.OnError;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HttpUrls;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;

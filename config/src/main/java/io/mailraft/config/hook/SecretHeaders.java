@@ -1,8 +1,8 @@
 package io.mailraft.config.hook;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.SecretNames;
 import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.mailraft.config.rewriting;
 
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.DomainName;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,7 @@
 package io.mailraft.config.value;
 
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.runtime.text.TextForm;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;

@@ -1,6 +1,8 @@
 package io.mailraft.config.value;
 
 import com.google.common.base.CharMatcher;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.text.ParsePosition;
 import java.time.DateTimeException;
 import java.time.LocalDate;

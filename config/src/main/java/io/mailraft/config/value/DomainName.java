@@ -4,6 +4,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import com.google.common.net.InternetDomainName;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Optional;
 import java.util.stream.Collectors;
 

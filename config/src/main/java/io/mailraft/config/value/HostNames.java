@@ -3,6 +3,8 @@ package io.mailraft.config.value;
 import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.net.InetAddress;
 import java.util.Optional;
 

@@ -1,6 +1,7 @@
 package io.mailraft.config.value;
 
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.runtime.text.TextForm;
 import java.net.InetSocketAddress;
 
 /**

@@ -1,6 +1,7 @@
 package io.mailraft.config.value;
 
 import com.google.common.hash.Hashing;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;

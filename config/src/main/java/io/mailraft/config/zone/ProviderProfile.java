@@ -1,8 +1,8 @@
 package io.mailraft.config.zone;
 
 import io.mailraft.config.receiver.Throttle;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Rate;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

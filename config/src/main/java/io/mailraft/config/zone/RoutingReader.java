@@ -1,11 +1,11 @@
 package io.mailraft.config.zone;
 
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

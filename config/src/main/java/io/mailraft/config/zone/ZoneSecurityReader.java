@@ -1,15 +1,15 @@
 package io.mailraft.config.zone;
 
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.EnumNames;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.HttpUrls;
 import io.mailraft.config.value.SecretNames;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.yaml.YamlSection;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.mailraft.config.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.rewriting.AddressPattern;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

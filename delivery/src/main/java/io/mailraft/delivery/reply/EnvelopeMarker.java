@@ -3,7 +3,7 @@ package io.mailraft.delivery.reply;
 import static io.mailraft.delivery.reply.MarkedText.isLetter;
 import static io.mailraft.delivery.reply.MarkedText.isLetterOrDigit;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 
 /**
  * Marker of the values of an envelope in a reply.

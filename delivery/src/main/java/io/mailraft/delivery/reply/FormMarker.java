@@ -4,7 +4,7 @@ import static io.mailraft.delivery.reply.MarkedText.isDigit;
 import static io.mailraft.delivery.reply.MarkedText.isLetter;
 import static io.mailraft.delivery.reply.MarkedText.isLetterOrDigit;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.BitSet;
 import java.util.Set;
 

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.reply;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.mailraft.delivery.reply;
 
 import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.reply.Classification.Scope;
 import io.mailraft.mail.smtp.ReplyContext;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

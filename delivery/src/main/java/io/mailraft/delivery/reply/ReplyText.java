@@ -5,9 +5,9 @@ import static io.mailraft.delivery.reply.MarkedText.isLetter;
 import static io.mailraft.delivery.reply.MarkedText.isLetterOrDigit;
 
 import io.mailraft.config.address.MailDomain;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.BitSet;

@@ -1,7 +1,6 @@
 package io.mailraft.delivery.route;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.dns.DnsAddresses;
 import io.mailraft.delivery.dns.DnsResolver;
@@ -10,6 +9,7 @@ import io.mailraft.delivery.tls.DomainTls;
 import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.mail.smtp.NoMailReply;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.text.AsciiCase;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.route.SourcePool;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.limit.SendPermitQueues;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Optional;
 
 /**

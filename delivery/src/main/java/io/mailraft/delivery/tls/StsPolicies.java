@@ -1,11 +1,11 @@
 package io.mailraft.delivery.tls;
 
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.cache.HeapCaches;
 import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.runtime.memory.HeapShare;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.mailraft.delivery.tls;
 
 import com.google.common.base.Splitter;
-import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.TextForm;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

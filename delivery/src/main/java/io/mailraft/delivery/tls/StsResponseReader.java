@@ -1,6 +1,6 @@
 package io.mailraft.delivery.tls;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;

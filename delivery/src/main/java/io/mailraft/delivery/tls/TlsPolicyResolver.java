@@ -1,10 +1,10 @@
 package io.mailraft.delivery.tls;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.xbill.DNS.Record;

@@ -1,6 +1,6 @@
 package io.mailraft.delivery.tls;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import io.mailraft.runtime.tls.ChainLimits;
 import io.mailraft.runtime.tls.ServerTrustManager;
 import java.io.IOException;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.mail.smtp.ReplyContext;
 import io.mailraft.mail.smtp.ReplyContext.Stage;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

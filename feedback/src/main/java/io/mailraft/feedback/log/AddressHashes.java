@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.CharMatcher;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.shard.row.StoredTexts;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.HexFormat;
 
 /**

@@ -1,7 +1,7 @@
 package io.mailraft.feedback.report;
 
+import io.mailraft.runtime.limit.ClientNetwork;
 import io.mailraft.runtime.limit.WindowCounter;
-import io.mailraft.security.auth.ClientNetwork;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.LongSupplier;

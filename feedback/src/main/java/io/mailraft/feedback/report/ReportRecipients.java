@@ -2,10 +2,10 @@ package io.mailraft.feedback.report;
 
 import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.feedback.ReportSettings;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.smtp.RecipientDomains;
 import io.mailraft.policy.srs.ForgeryLimiter;
 import io.mailraft.policy.srs.SrsSenders;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.Set;

@@ -4,10 +4,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.mailraft.api.log.KeptField;
 import io.mailraft.api.stored.EventKind;
 import io.mailraft.config.hook.WebhookConfig;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.v1.events.EventJson;
 import io.mailraft.queue.model.MessageEvent;
 import io.mailraft.runtime.json.Json;
+import io.mailraft.runtime.text.TextForm;
 
 /** Bounces and complaints in the format of listmonk's bounce API. */
 final class ListmonkBounces {

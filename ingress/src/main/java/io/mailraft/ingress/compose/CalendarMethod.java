@@ -1,7 +1,7 @@
 package io.mailraft.ingress.compose;
 
-import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.TextForm;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;

@@ -2,8 +2,8 @@ package io.mailraft.ingress.compose;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.InputException;
+import io.mailraft.runtime.text.TextForm;
 import java.util.stream.Collectors;
 
 /** Validation of message ids and content ids (RFC 5322 3.6.4). */

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Optional;
 import java.util.Set;
 

@@ -3,13 +3,13 @@ package io.mailraft.ingress.smtp;
 import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.node.SmtpConfig;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.smtp.syntax.RcptParameters;
 import io.mailraft.ingress.smtp.syntax.Reply;
 import io.mailraft.ingress.smtp.syntax.Verb;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookDecision;
 import io.mailraft.policy.hook.HookException;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Optional;
 
 /** RCPT: adds a recipient to the transaction. */

@@ -1,5 +1,6 @@
 package io.mailraft.ingress.submission;
 
+import io.mailraft.config.zone.RoutingHeaders;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import io.mailraft.mail.header.ParsedHeaders;
 import io.mailraft.mail.spool.SpoolFile;
@@ -11,7 +12,6 @@ import io.mailraft.policy.hook.HookMessage;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.router.RoutingHeaders;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

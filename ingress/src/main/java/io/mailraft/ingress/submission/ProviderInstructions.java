@@ -1,12 +1,12 @@
 package io.mailraft.ingress.submission;
 
 import com.google.common.base.Splitter;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.ListNames;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.header.ProviderField;
 import io.mailraft.policy.hook.HookDecision;
+import io.mailraft.runtime.text.AsciiCase;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.stream.Stream;

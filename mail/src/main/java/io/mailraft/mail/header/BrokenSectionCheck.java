@@ -1,7 +1,7 @@
 package io.mailraft.mail.header;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.Set;

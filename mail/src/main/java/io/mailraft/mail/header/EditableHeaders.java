@@ -1,9 +1,9 @@
 package io.mailraft.mail.header;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.syntax.HeaderEncoder;
 import io.mailraft.plugin.HeaderSection;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.mailraft.mail.header;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.address.AddressFieldEditor;
+import io.mailraft.runtime.text.TextForm;
 import java.util.Optional;
 
 /** Completion of a From field without a mail address, like {@code root (Cron Daemon)}. */

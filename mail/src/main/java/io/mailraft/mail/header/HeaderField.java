@@ -1,10 +1,10 @@
 package io.mailraft.mail.header;
 
 import com.google.re2j.Pattern;
-import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.syntax.HeaderEncoder;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.util.Locale;
 import java.util.Set;
 

@@ -1,11 +1,11 @@
 package io.mailraft.mail.header;
 
 import com.google.common.base.Utf8;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;
 import io.mailraft.mail.address.Mailbox;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.mailraft.mail.header;
 
 import io.mailraft.config.value.MimeLimits;
+import io.mailraft.config.zone.RoutingHeaders;
 import io.mailraft.mail.address.FromDomain;
-import io.mailraft.router.RoutingHeaders;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;

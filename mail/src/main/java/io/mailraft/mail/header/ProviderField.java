@@ -1,7 +1,7 @@
 package io.mailraft.mail.header;
 
 import com.google.common.collect.ImmutableList;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.mailraft.mail.header;
 
-import io.mailraft.router.RoutingHeaders;
+import io.mailraft.config.zone.RoutingHeaders;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mailraft.config.address.FieldTokenizer;
 import io.mailraft.config.address.FieldTokenizer.Kind;
-import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.syntax.HeaderEncoder;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;

@@ -3,10 +3,10 @@ package io.mailraft.mail.mime;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mailraft.config.value.AsciiCase;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeUtility;
 import java.io.ByteArrayInputStream;

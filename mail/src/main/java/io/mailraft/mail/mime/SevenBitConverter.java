@@ -3,12 +3,12 @@ package io.mailraft.mail.mime;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.mailraft.config.address.FieldTokenizer;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MimeLimits;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.header.HeaderSectionEnd;
 import io.mailraft.mail.header.UnsubscribePlaceholder;
 import io.mailraft.mail.smtp.SmtpReply;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.ops.migration.PostfixSettings.Service;
 import io.mailraft.ops.migration.PostfixSettings.Value;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Value;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 import java.util.function.Predicate;
 

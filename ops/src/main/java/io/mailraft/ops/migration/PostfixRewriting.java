@@ -1,11 +1,11 @@
 package io.mailraft.ops.migration;
 
 import io.mailraft.config.rewriting.AddressPattern;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Value;
 import io.mailraft.ops.migration.PostfixTable.Entry;
 import io.mailraft.ops.migration.PostfixTable.Kind;
 import io.mailraft.runtime.file.TextFiles;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.ImportedSettings.Omission;
 import io.mailraft.runtime.file.TextFiles;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

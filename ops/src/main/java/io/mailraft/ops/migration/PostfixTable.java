@@ -1,8 +1,8 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ops.migration.PostfixSettings.Line;
 import io.mailraft.ops.migration.PostfixSettings.Value;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package io.mailraft.ops.migration;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.ops.migration.PostfixSettings.Service;
 import io.mailraft.ops.migration.PostfixSettings.Value;
 import io.mailraft.ops.migration.PostfixTable.Entry;
 import io.mailraft.ops.migration.PostfixTable.Kind;
 import io.mailraft.runtime.shell.ShellCommand;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

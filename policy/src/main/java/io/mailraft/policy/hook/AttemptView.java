@@ -1,11 +1,11 @@
 package io.mailraft.policy.hook;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.Claim;
 import io.mailraft.mail.header.EditableHeaders;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.DeliveryAttempt;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import io.mailraft.config.address.SmtpPath;
 import io.mailraft.config.rewriting.AddressRule;
 import io.mailraft.config.rewriting.AddressRule.Place;
 import io.mailraft.config.rewriting.RuleCondition;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

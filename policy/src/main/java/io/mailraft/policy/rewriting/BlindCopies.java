@@ -1,10 +1,10 @@
 package io.mailraft.policy.rewriting;
 
 import io.mailraft.config.rewriting.CopyRule;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.plugin.Decision;
 import io.mailraft.plugin.HeaderHook;
 import io.mailraft.plugin.Message;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package io.mailraft.policy.rewriting;
 
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MimeLimits;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.mail.mime.ContentType;
 import io.mailraft.mail.mime.HeaderEditor;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

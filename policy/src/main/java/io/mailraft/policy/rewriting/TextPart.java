@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.CharMatcher;
 import io.mailraft.config.address.FieldTokenizer;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.mail.mime.ContentType;
+import io.mailraft.runtime.text.AsciiCase;
 import jakarta.mail.MessagingException;
 import jakarta.mail.internet.MimeUtility;
 import java.io.ByteArrayInputStream;

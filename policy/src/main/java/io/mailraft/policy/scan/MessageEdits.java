@@ -1,10 +1,10 @@
 package io.mailraft.policy.scan;
 
 import io.mailraft.config.address.MailAddress;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.plugin.Content;
 import io.mailraft.plugin.HeaderSection.Field;
 import io.mailraft.plugin.Message;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayDeque;

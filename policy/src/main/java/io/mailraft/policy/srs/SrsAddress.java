@@ -3,7 +3,7 @@ package io.mailraft.policy.srs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.Instant;

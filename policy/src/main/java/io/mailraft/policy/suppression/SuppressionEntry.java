@@ -3,8 +3,8 @@ package io.mailraft.policy.suppression;
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.ListNames;
+import io.mailraft.runtime.text.AsciiCase;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 

@@ -4,7 +4,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.DeliveryState;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.queue.shard.ShardReader;
+import io.mailraft.runtime.text.TextForm;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.mailraft.queue.query;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.StringJoiner;
 
 /** The words that similar replies share: no addresses, host names with numbers, ids or times. */

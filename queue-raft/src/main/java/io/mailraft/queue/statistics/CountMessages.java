@@ -5,10 +5,10 @@ import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.SampleStatistics;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.Tally;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Counts.Counter;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 import java.util.stream.Stream;
 

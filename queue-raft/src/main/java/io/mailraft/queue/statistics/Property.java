@@ -1,8 +1,8 @@
 package io.mailraft.queue.statistics;
 
 import io.mailraft.api.stored.Tally;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.EnumNames;
+import io.mailraft.runtime.text.AsciiCase;
 import java.util.List;
 
 /** Property of deliveries by which the statistics count them. */

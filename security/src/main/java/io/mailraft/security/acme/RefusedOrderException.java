@@ -2,7 +2,7 @@ package io.mailraft.security.acme;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.mailraft.security.auth;
 
 import com.linecorp.armeria.common.TlsKeyPair;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.delivery.tls.CertificateNames;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;

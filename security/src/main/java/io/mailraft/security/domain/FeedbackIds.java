@@ -8,7 +8,7 @@ import com.google.common.base.Strings;
 import com.google.common.hash.Hashing;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import io.mailraft.security.secrets.GeneratedKey;
 import io.mailraft.security.secrets.SecretStore;
 import java.util.Optional;

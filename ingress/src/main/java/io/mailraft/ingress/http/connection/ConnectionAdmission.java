@@ -2,10 +2,10 @@ package io.mailraft.ingress.http.connection;
 
 import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.value.Cidr;
+import io.mailraft.runtime.limit.ClientNetwork;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.limit.LogThrottle;
 import io.mailraft.runtime.memory.HeapShare;
-import io.mailraft.security.auth.ClientNetwork;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;

@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.connection;
 import com.google.common.base.Splitter;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
-import io.mailraft.config.value.TextForm;
+import io.mailraft.runtime.text.TextForm;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

@@ -10,9 +10,9 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.runtime.limit.ClientNetwork;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.memory.HeapShare;
-import io.mailraft.security.auth.ClientNetwork;
 import io.netty.channel.Channel;
 import java.util.Optional;
 

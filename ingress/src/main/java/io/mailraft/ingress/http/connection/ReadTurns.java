@@ -1,6 +1,6 @@
 package io.mailraft.ingress.http.connection;
 
-import io.mailraft.security.auth.ClientNetwork;
+import io.mailraft.runtime.limit.ClientNetwork;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,7 +1,6 @@
 package io.mailraft.ingress.http.mailgun;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftBuilder;
 import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
@@ -18,6 +17,7 @@ import io.mailraft.mail.header.ProviderField;
 import io.mailraft.mail.header.UnsubscribePlaceholder;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.runtime.task.Turn;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

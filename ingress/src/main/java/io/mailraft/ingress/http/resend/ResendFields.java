@@ -2,15 +2,15 @@ package io.mailraft.ingress.http.resend;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Splitter;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.Durations;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.v1.ApiFieldReader;
 import io.mailraft.ingress.http.v1.SendAt;
 import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.OptionsBuilder;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.queue.model.RequestKey;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;

@@ -2,7 +2,6 @@ package io.mailraft.ingress.http.ses;
 
 import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftBuilder;
@@ -30,6 +29,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.RequestKey;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.runtime.text.AsciiCase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;

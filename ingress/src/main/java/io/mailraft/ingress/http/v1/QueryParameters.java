@@ -1,12 +1,12 @@
 package io.mailraft.ingress.http.v1;
 
 import io.mailraft.config.value.Dates;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery;
+import io.mailraft.runtime.text.TextForm;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;

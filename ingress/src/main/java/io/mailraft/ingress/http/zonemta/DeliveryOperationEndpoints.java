@@ -1,7 +1,6 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
@@ -13,6 +12,7 @@ import io.mailraft.queue.model.Operation;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.operation.MessageOperations;
 import io.mailraft.queue.operation.MessageOperations.Result;
+import io.mailraft.runtime.text.TextForm;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.EnumSet;

@@ -1,10 +1,10 @@
 package io.mailraft.ingress.http.zonemta;
 
-import io.mailraft.config.value.TextForm;
 import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.QueueBrowser;
+import io.mailraft.runtime.text.TextForm;
 import java.util.Optional;
 
 /** Parameters of calls that return a page of a list. */

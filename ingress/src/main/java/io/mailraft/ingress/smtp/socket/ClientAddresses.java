@@ -1,7 +1,7 @@
 package io.mailraft.ingress.smtp.socket;
 
 import com.google.re2j.Pattern;
-import io.mailraft.config.value.TextForm;
+import io.mailraft.runtime.text.TextForm;
 import java.net.InetAddress;
 import java.util.Optional;
 

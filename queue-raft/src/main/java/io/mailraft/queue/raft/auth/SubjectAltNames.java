@@ -1,6 +1,6 @@
 package io.mailraft.queue.raft.auth;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.InetAddress;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;

@@ -7,8 +7,8 @@ import com.google.common.hash.Hashing;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.Witness;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.shard.row.Counts.Counter;
+import io.mailraft.runtime.text.AsciiCase;
 
 /**
  * Kinds of events that can lead to a sanction. The order is part of the format.

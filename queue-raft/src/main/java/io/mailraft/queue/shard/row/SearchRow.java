@@ -2,9 +2,9 @@ package io.mailraft.queue.shard.row;
 
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.model.MessageId;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.mailraft.router;
+package io.mailraft.config.zone;
 
 import java.util.Map;
 import java.util.Optional;

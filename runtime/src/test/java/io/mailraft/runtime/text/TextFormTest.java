@@ -1,4 +1,4 @@
-package io.mailraft.config.value;
+package io.mailraft.runtime.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

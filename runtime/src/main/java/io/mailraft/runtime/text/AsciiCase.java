@@ -1,4 +1,4 @@
-package io.mailraft.config.value;
+package io.mailraft.runtime.text;
 
 /**
  * Case folding of ASCII letters only, for addresses, domains and host names.

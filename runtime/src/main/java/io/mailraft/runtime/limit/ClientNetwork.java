@@ -1,6 +1,6 @@
-package io.mailraft.security.auth;
+package io.mailraft.runtime.limit;
 
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import java.net.InetAddress;
 import java.util.HexFormat;
 import java.util.Optional;
