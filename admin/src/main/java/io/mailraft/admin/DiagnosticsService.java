@@ -3,8 +3,8 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
-import io.mailraft.admin.check.RecipientProbe;
 import io.mailraft.admin.diagnose.ProbeRpc;
+import io.mailraft.admin.diagnose.RecipientProbe;
 import io.mailraft.admin.diagnose.RouteRpc;
 import io.mailraft.admin.document.ReplyRpc;
 import io.mailraft.admin.document.RewritingRpc;

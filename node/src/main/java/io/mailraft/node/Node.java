@@ -3,7 +3,7 @@ package io.mailraft.node;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.admin.AdminModule;
 import io.mailraft.admin.AdminServices;
-import io.mailraft.admin.check.DeliveryProbes;
+import io.mailraft.admin.diagnose.DeliveryProbes;
 import io.mailraft.admin.document.RuleVersions;
 import io.mailraft.admin.log.ClusterLog;
 import io.mailraft.admin.metrics.HealthMetrics;

@@ -4,7 +4,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.mailraft.admin.call.ErrorStatus;
 import io.mailraft.admin.call.TlsText;
-import io.mailraft.admin.check.RecipientProbe;
 import io.mailraft.api.admin.ProbeRequest;
 import io.mailraft.api.admin.ProbeResponse;
 import java.time.Duration;

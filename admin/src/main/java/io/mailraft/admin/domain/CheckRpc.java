@@ -2,8 +2,8 @@ package io.mailraft.admin.domain;
 
 import io.grpc.Status;
 import io.mailraft.admin.call.ErrorStatus;
-import io.mailraft.admin.check.DomainCheck;
-import io.mailraft.admin.check.Finding;
+import io.mailraft.admin.domain.check.DomainCheck;
+import io.mailraft.admin.domain.check.Finding;
 import io.mailraft.api.admin.CheckDomainRequest;
 import io.mailraft.api.admin.CheckDomainResponse;
 import io.mailraft.api.admin.CheckFinding;

@@ -3,7 +3,7 @@ package io.mailraft.admin.domain;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.net.InternetDomainName;
-import io.mailraft.admin.check.DomainRecords;
+import io.mailraft.admin.domain.check.DomainRecords;
 import io.mailraft.api.admin.DnsRecordInfo;
 import io.mailraft.api.admin.DomainInfoOrBuilder;
 import io.mailraft.ingress.http.resend.ResendErrors;

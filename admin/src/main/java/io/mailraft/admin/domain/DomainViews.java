@@ -1,10 +1,10 @@
 package io.mailraft.admin.domain;
 
 import com.google.common.collect.Sets;
-import io.mailraft.admin.check.DomainCheck;
-import io.mailraft.admin.check.DomainMonitor;
-import io.mailraft.admin.check.DomainRecords;
-import io.mailraft.admin.check.Finding;
+import io.mailraft.admin.domain.check.DomainCheck;
+import io.mailraft.admin.domain.check.DomainMonitor;
+import io.mailraft.admin.domain.check.DomainRecords;
+import io.mailraft.admin.domain.check.Finding;
 import io.mailraft.api.admin.DkimKeyInfo;
 import io.mailraft.api.admin.DnsRecordInfo;
 import io.mailraft.api.admin.DomainInfo;

@@ -2,8 +2,8 @@ package io.mailraft.admin.traffic;
 
 import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.call.NodeQuestions;
-import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.admin.diagnose.WaitingReasons;
+import io.mailraft.admin.domain.check.DomainMonitor;
 import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ListProblemsResponse;

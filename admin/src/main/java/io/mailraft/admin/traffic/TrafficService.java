@@ -7,7 +7,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.call.Caller;
 import io.mailraft.admin.call.NodeQuestions;
-import io.mailraft.admin.check.DomainMonitor;
+import io.mailraft.admin.domain.check.DomainMonitor;
 import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
 import io.mailraft.api.admin.ListProblemsRequest;

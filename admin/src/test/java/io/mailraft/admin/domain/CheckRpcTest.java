@@ -3,7 +3,7 @@ package io.mailraft.admin.domain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.admin.check.BlockedCheck;
+import io.mailraft.admin.domain.check.BlockedCheck;
 import io.mailraft.api.admin.CheckDomainRequest;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;

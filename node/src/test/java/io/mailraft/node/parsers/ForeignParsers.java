@@ -10,7 +10,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpStatusException;
 import io.grpc.StatusRuntimeException;
-import io.mailraft.admin.check.CheckParsers;
+import io.mailraft.admin.domain.check.CheckParsers;
 import io.mailraft.admin.http.AdminJsonParsers;
 import io.mailraft.api.BackupReader;
 import io.mailraft.api.Baseline;

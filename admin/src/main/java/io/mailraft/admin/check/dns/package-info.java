@@ -1,5 +1,0 @@
-/** DNS lookups for the checks of a domain. */
-@NullMarked
-package io.mailraft.admin.check.dns;
-
-import org.jspecify.annotations.NullMarked;
