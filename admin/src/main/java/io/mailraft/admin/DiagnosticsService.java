@@ -23,7 +23,7 @@ import io.mailraft.api.admin.TestScriptResponse;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.problem.UnknownName;
 import io.mailraft.delivery.reply.RuleClassifier;
-import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.queue.automation.SenderActions;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.account.Account;

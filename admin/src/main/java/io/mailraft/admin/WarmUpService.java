@@ -12,7 +12,7 @@ import io.mailraft.api.admin.WarmUpList;
 import io.mailraft.api.admin.WarmUpsGrpc;
 import io.mailraft.config.value.HostNames;
 import io.mailraft.config.zone.PoolSource;
-import io.mailraft.queue.statistics.WarmUps;
+import io.mailraft.queue.automation.WarmUps;
 import java.net.InetAddress;
 import java.util.OptionalInt;
 

@@ -2,8 +2,8 @@ package io.mailraft.queue;
 
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.operation.ClusterMembers;
-import io.mailraft.queue.operation.Drains;
+import io.mailraft.queue.cluster.ClusterMembers;
+import io.mailraft.queue.cluster.Drains;
 import io.mailraft.queue.raft.auth.NodeAdmission;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.recovery.BackupRestorer;

@@ -5,13 +5,13 @@
  *
  * {@link io.mailraft.queue.Queue} accepts new messages ({@link io.mailraft.queue.submit.Upload}),
  * passes claimed deliveries to the delivery engine, and reports their outcomes. The leaders of the
- * Raft groups can be on any node. {@link io.mailraft.queue.operation.ClusterDocuments} reads and
+ * Raft groups can be on any node. {@link io.mailraft.queue.cluster.ClusterDocuments} reads and
  * replaces the cluster document, {@link io.mailraft.queue.query.QueueBrowser} lists the content of
  * the queue, and {@link io.mailraft.queue.operation.MessageOperations} applies an {@link
  * io.mailraft.queue.model.Operation} to the deliveries of one message.
  *
  * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or are sick, and
- * balances the shards. {@link io.mailraft.queue.operation.Drains} drains nodes.
+ * balances the shards. {@link io.mailraft.queue.cluster.Drains} drains nodes.
  *
  * <p>Subpackages:
  *

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
+import io.mailraft.queue.cluster.ClusterMembers;
 import io.mailraft.queue.model.QueueSettings;
-import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.recovery.Rejoin;
 import java.io.File;

@@ -7,7 +7,7 @@ import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.config.value.Rate;
-import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.queue.automation.SenderActions;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.flow.Sender;
 

@@ -2,9 +2,9 @@ package io.mailraft.ingress.submission;
 
 import io.mailraft.config.feedback.NotificationSettings;
 import io.mailraft.queue.QueueAdmission;
+import io.mailraft.queue.automation.SenderActions.Restriction;
 import io.mailraft.queue.grants.QuotaReservation;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.statistics.SenderActions.Restriction;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -8,8 +8,8 @@ import io.mailraft.config.receiver.ReceiverActions;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.queue.ClusterControl;
+import io.mailraft.queue.automation.AutomaticActions;
 import io.mailraft.queue.control.NodeAssignment;
-import io.mailraft.queue.operation.AutomaticActions;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,7 +1,4 @@
-/**
- * Changes by operators and automatic actions: held mail, suspensions, members and the cluster
- * document (I10).
- */
+/** Changes by operators: operations on one message, suspensions, and erasure of data (I10). */
 @NullMarked
 package io.mailraft.queue.operation;
 

@@ -20,16 +20,16 @@ import java.util.function.ObjLongConsumer;
  * of a day, its hours are summed in {@code zone/2030-01-31}. A day without this entry is read from
  * its hours. Days and hours are those of UTC, and are numbered from the Unix epoch.
  */
-final class CountStore {
-  static final Namespace<StoredCounts> NAMESPACE =
+public final class CountStore {
+  public static final Namespace<StoredCounts> NAMESPACE =
       Namespace.of("statistics", StoredCounts.parser(), EntryBackup.BACKUP_INCLUDED);
 
   /** Key of an empty entry that marks invented counts. */
   static final String SAMPLE = "sample";
 
-  static final long HOUR_MILLIS = 3_600_000;
+  public static final long HOUR_MILLIS = 3_600_000;
   static final int DAY_HOURS = 24;
-  static final long DAY_MILLIS = DAY_HOURS * HOUR_MILLIS;
+  public static final long DAY_MILLIS = DAY_HOURS * HOUR_MILLIS;
 
   /** Number of days before the current one whose hours are kept. */
   static final int HOURS_KEPT_DAYS = 35;
@@ -38,7 +38,7 @@ final class CountStore {
 
   private final KeyValueStore entries;
 
-  CountStore(KeyValueStore entries) {
+  public CountStore(KeyValueStore entries) {
     this.entries = entries;
   }
 

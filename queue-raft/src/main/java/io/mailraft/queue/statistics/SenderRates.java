@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Compares the recent mail of all accounts with rules. Belongs to one review. */
-final class SenderRates {
+public final class SenderRates {
   /** Number of days with which a volume is compared. */
   private static final int HISTORY_DAYS = 30;
 
@@ -47,20 +47,20 @@ final class SenderRates {
    *
    * @param reason what was measured, as a sentence without the account
    */
-  record Violation(String account, String reason) {}
+  public record Violation(String account, String reason) {}
 
   /**
    * Rule to apply.
    *
    * @param insteadOf rule for which this alert stands in if the evidence is too weak for its action
    */
-  record Check(SenderRule rule, Optional<SenderRule> insteadOf) {}
+  public record Check(SenderRule rule, Optional<SenderRule> insteadOf) {}
 
   /** Mail of an account that a rule counts: that after a time, in Unix milliseconds. */
   private record Period(String account, Counts counts, long afterMillis) {}
 
   /** Returns the checks for the rules of a document, in their order. */
-  static List<Check> checks(List<SenderRule> rules) {
+  public static List<Check> checks(List<SenderRule> rules) {
     List<Check> checks = new ArrayList<>();
     for (SenderRule rule : rules) {
       if (rule.isSanction() && rule.when() != Trigger.VOLUME) {
@@ -76,14 +76,14 @@ final class SenderRates {
   /**
    * @param busiestDays result of {@link #historyCache}, which several reviews share
    */
-  SenderRates(CountStore store, LoadingCache<Long, Map<String, Long>> busiestDays, long nowMillis) {
+  public SenderRates(CountStore store, LoadingCache<Long, Map<String, Long>> busiestDays, long nowMillis) {
     this.store = store;
     this.busiestDays = busiestDays;
     this.nowHour = nowMillis / CountStore.HOUR_MILLIS;
   }
 
   /** Returns a cache of the busiest earlier day of each account. */
-  static LoadingCache<Long, Map<String, Long>> historyCache(CountStore store) {
+  public static LoadingCache<Long, Map<String, Long>> historyCache(CountStore store) {
     return CacheBuilder.newBuilder()
         .expireAfterWrite(Duration.ofMinutes(10))
         .build(CacheLoader.from(endDay -> busiestDays(store, endDay)));
@@ -113,7 +113,7 @@ final class SenderRates {
   }
 
   /** Returns the counts of an account from an hour until now. */
-  Counts since(String account, long hour) {
+  public Counts since(String account, long hour) {
     return new Counts().add(window(hour).getOrDefault(account, new Counts()));
   }
 
@@ -127,7 +127,7 @@ final class SenderRates {
    * @param last last action of this rule, by account. An account with an action that is not closed
    *     is skipped, and mail before the end of an action does not count again
    */
-  List<Violation> violations(Check check, Map<String, StoredSenderAction> last) {
+  public List<Violation> violations(Check check, Map<String, StoredSenderAction> last) {
     SenderRule rule = check.rule();
     // Witnesses must not be older than the counts, or repeated events would count.
     witnesses.clear();

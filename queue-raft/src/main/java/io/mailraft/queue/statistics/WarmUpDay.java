@@ -17,7 +17,7 @@ import java.util.SequencedSet;
  * Results of one source at one receiver on one day, and the decision about its step
  * (docs/reference/automatic-actions.md). Not thread-safe.
  */
-final class WarmUpDay {
+public final class WarmUpDay {
   /** Witnesses that are remembered. One of them counts again only after as many others. */
   static final int WITNESSES_MAX = 256;
 
@@ -75,7 +75,7 @@ final class WarmUpDay {
    * @param change -1, 0 or 1
    * @param unused whether only the lack of mail keeps the step
    */
-  record Decision(int change, boolean unused, String reason) {}
+  public record Decision(int change, boolean unused, String reason) {}
 
   private static final class Results {
     private final Map<Signal, Long> signals = new EnumMap<>(Signal.class);
@@ -111,7 +111,7 @@ final class WarmUpDay {
     }
   }
 
-  WarmUpDay(StoredWarmUpDay stored) {
+  public WarmUpDay(StoredWarmUpDay stored) {
     total = new Results(stored.getTotal());
     stored.getAccountsMap().forEach((hash, counts) -> accounts.put(hash, new Results(counts)));
     witnesses = new LinkedHashSet<>(stored.getWitnessesList());
@@ -134,7 +134,7 @@ final class WarmUpDay {
    *
    * @param byDomain whether the witness is the recipient domain instead of the mailbox
    */
-  void add(String account, Witness witness, boolean byDomain) {
+  public void add(String account, Witness witness, boolean byDomain) {
     // Only a bounce in SMTP has both kinds. A reported one was counted as delivered.
     if (Evidence.BOUNCE.isIn(witness) && Evidence.TRUSTED_BOUNCE.isIn(witness)) {
       addSent(account, 1);
@@ -155,7 +155,7 @@ final class WarmUpDay {
     paused = true;
   }
 
-  StoredWarmUpDay.Builder stored() {
+  public StoredWarmUpDay.Builder stored() {
     StoredWarmUpDay.Builder stored =
         StoredWarmUpDay.newBuilder()
             .setTotal(total.stored())
@@ -171,7 +171,7 @@ final class WarmUpDay {
   }
 
   /** Decides about the step of a day with a limit. The worst signal counts. */
-  Decision decide(int limit) {
+  public Decision decide(int limit) {
     if (paused) {
       return new Decision(-1, false, "the receiver refused the source, which was paused");
     }

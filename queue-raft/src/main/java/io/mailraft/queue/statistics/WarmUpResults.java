@@ -30,13 +30,13 @@ import java.util.Optional;
  * <p>The entries do not fit into the write of the statistics, so they are written before it. Each
  * has its own positions in the journals, by which a repeated run counts nothing twice.
  */
-final class WarmUpResults {
+public final class WarmUpResults {
   /** Not in backups, because the log indexes of a restored cluster differ. */
-  static final Namespace<StoredWarmUpDay> NAMESPACE =
+  public static final Namespace<StoredWarmUpDay> NAMESPACE =
       Namespace.of("warm-up-days", StoredWarmUpDay.parser(), EntryBackup.BACKUP_OMITTED);
 
   /** Entries of one write. Each has at most a few KiB. */
-  static final int WRITTEN_MAX = 100;
+  public static final int WRITTEN_MAX = 100;
 
   private final KeyValueStore entries;
   private final ClusterDocumentSettings settings;
@@ -55,7 +55,7 @@ final class WarmUpResults {
 
   private record Entry(long revision, List<Long> nextIndexes, WarmUpDay results) {}
 
-  WarmUpResults(KeyValueStore entries, ClusterDocumentSettings settings, long day) {
+  public WarmUpResults(KeyValueStore entries, ClusterDocumentSettings settings, long day) {
     this.entries = entries;
     this.settings = settings;
     this.warmUps = settings.warmUps();
@@ -63,20 +63,20 @@ final class WarmUpResults {
   }
 
   /** Returns the key of an entry. Keys are in the order of the days. */
-  static String key(long day, WarmUpKey key) {
+  public static String key(long day, WarmUpKey key) {
     return LocalDate.ofEpochDay(day) + " " + key.counter();
   }
 
-  static long dayOf(String key) {
+  public static long dayOf(String key) {
     return LocalDate.parse(key.substring(0, key.indexOf(' '))).toEpochDay();
   }
 
-  static Optional<WarmUpKey> warmUpOf(String key) {
+  public static Optional<WarmUpKey> warmUpOf(String key) {
     return WarmUpKey.ofCounter(key.substring(key.indexOf(' ') + 1));
   }
 
   /** Adds a tally from the journal of a shard, if its source has a warm-up. */
-  void add(int shard, long index, Tally tally) {
+  public void add(int shard, long index, Tally tally) {
     if (!warmUps.containsKey(tally.getSource())) {
       return;
     }
@@ -99,7 +99,7 @@ final class WarmUpResults {
   }
 
   /** Records the pause of a source at a site. One small receiver does not speak for the others. */
-  void addPause(String source, String zone, String site) {
+  public void addPause(String source, String zone, String site) {
     String receiver = settings.warmUpReceiver(zone, site);
     WarmUpKey key = new WarmUpKey(source, receiver);
     if (warmUps.containsKey(source)
@@ -127,7 +127,7 @@ final class WarmUpResults {
    *
    * @param next for each shard, the log index before which its journal was read
    */
-  List<List<EntryChange>> writes(List<Long> next) {
+  public List<List<EntryChange>> writes(List<Long> next) {
     List<EntryChange> changes = new ArrayList<>();
     changed.forEach((key, entry) -> {
       StoredWarmUpDay.Builder stored = entry.results().stored();

@@ -1,7 +1,4 @@
-/**
- * Statistics of deliveries by hour and day, and the automatic actions for accounts that follow from
- * them.
- */
+/** Statistics by hour and day, and the rates and results on which automatic actions depend. */
 @NullMarked
 package io.mailraft.queue.statistics;
 

@@ -1,4 +1,4 @@
-package io.mailraft.queue.statistics;
+package io.mailraft.queue.automation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,6 +18,8 @@ import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeAssignment;
 import io.mailraft.queue.shard.row.Counts;
 import io.mailraft.queue.shard.row.Evidence;
+import io.mailraft.queue.statistics.CountStore;
+import io.mailraft.queue.statistics.WarmUpResults;
 import io.mailraft.testkit.cluster.Await;
 import java.nio.file.Path;
 import java.time.Duration;

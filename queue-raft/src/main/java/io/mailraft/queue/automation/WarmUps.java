@@ -1,4 +1,4 @@
-package io.mailraft.queue.statistics;
+package io.mailraft.queue.automation;
 
 import com.google.common.collect.Lists;
 import io.mailraft.api.admin.WarmUpStatus;
@@ -20,7 +20,10 @@ import io.mailraft.queue.grants.WarmUpSteps;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.CommittedChanges;
 import io.mailraft.queue.replica.KeyValueStore;
+import io.mailraft.queue.statistics.CountStore;
+import io.mailraft.queue.statistics.WarmUpDay;
 import io.mailraft.queue.statistics.WarmUpDay.Decision;
+import io.mailraft.queue.statistics.WarmUpResults;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalDate;

@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.cluster;
 
 import io.mailraft.config.node.ClusterConfig;
 import io.mailraft.config.value.HostPort;

@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.automation;
 
 import io.mailraft.api.actions.StoredAction;
 import io.mailraft.config.value.SitePattern;

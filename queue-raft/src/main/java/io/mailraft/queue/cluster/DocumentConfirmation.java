@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.cluster;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;

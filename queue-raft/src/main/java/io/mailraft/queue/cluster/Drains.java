@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.cluster;
 
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.document.CurrentSettings;

@@ -1,4 +1,4 @@
-package io.mailraft.queue.statistics;
+package io.mailraft.queue.automation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -20,10 +20,11 @@ import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.model.AccountDirectory;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.AutomaticActions;
 import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.selection.SelectionOperations;
+import io.mailraft.queue.statistics.CountStore;
+import io.mailraft.queue.statistics.SenderRates;
 import io.mailraft.queue.statistics.SenderRates.Violation;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.flow.Priority;

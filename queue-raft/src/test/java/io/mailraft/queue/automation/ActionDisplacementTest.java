@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.automation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

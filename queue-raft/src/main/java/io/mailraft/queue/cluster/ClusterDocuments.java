@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.cluster;
 
 import com.google.common.collect.Lists;
 import io.mailraft.api.log.Record;

@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.cluster;
 
 import static io.mailraft.queue.QueueCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,9 +8,9 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.TestTimeout;
+import io.mailraft.queue.cluster.ClusterDocuments.Change;
 import io.mailraft.queue.control.ClusterDocument;
 import io.mailraft.queue.control.DocumentHistory;
-import io.mailraft.queue.operation.ClusterDocuments.Change;
 import io.mailraft.queue.raft.Formats;
 import java.nio.file.Path;
 import java.time.Duration;

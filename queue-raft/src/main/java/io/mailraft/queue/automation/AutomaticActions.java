@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.automation;
 
 import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.api.actions.RefusalReport;
@@ -19,6 +19,7 @@ import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.control.SuspensionTarget.Kind;
 import io.mailraft.queue.health.HealthReports;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.operation.Suspensions;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.queue.replica.KeyValueStore.Updated;
 import io.mailraft.runtime.flow.Sender;

@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.automation;
 
 import static io.mailraft.config.receiver.AutomationRule.FIRST_PAUSE;
 

@@ -1,4 +1,4 @@
-package io.mailraft.queue.operation;
+package io.mailraft.queue.automation;
 
 import io.mailraft.api.actions.RefusalCount;
 import io.mailraft.config.receiver.AutomationRule;
