@@ -30,7 +30,9 @@
     <module>plugin-api</module>
     <module>mail</module>
     <module>patched-ratis</module>
+    <module>replication</module>
     <module>queue-raft</module>
+    <module>queue-service</module>
     <module>delivery</module>
     <module>security</module>
     <module>policy</module>
@@ -213,6 +215,16 @@
       </dependency>
       <dependency>
         <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-queue-service</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-replication</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
         <artifactId>mailraft-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -287,6 +299,18 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-queue-raft</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-queue-service</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-replication</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

@@ -38,7 +38,15 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -112,6 +120,17 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-replication</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
       <type>test-jar</type>
@@ -119,13 +138,14 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-ingress</artifactId>
+      <artifactId>mailraft-queue-service</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.networknt</groupId>
-      <artifactId>json-schema-validator</artifactId>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-ingress</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -42,7 +42,15 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -135,7 +143,13 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-queue-raft</artifactId>
+      <artifactId>mailraft-replication</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

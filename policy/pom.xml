@@ -42,6 +42,10 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-delivery</artifactId>
     </dependency>
     <dependency>
@@ -104,7 +108,13 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-queue-raft</artifactId>
+      <artifactId>mailraft-replication</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -18,6 +18,14 @@
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-api-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-api-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-runtime</artifactId>
     </dependency>
     <dependency>
@@ -26,11 +34,11 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-api-proto</artifactId>
+      <artifactId>mailraft-patched-ratis</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-api-client</artifactId>
+      <artifactId>mailraft-replication</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>
@@ -41,22 +49,8 @@
       <artifactId>re2j</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-patched-ratis</artifactId>
-    </dependency>
-    <!-- Ratis finds it as a service and does not start without one. -->
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-metrics-default</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -70,6 +64,12 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-replication</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -34,7 +34,7 @@ import io.mailraft.api.admin.UpdateAccountRequest;
 import io.mailraft.api.admin.WhoAmIRequest;
 import io.mailraft.api.admin.WhoAmIResponse;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.queue.raft.Formats;
+import io.mailraft.replication.raft.Formats;
 import io.mailraft.runtime.text.AsciiCase;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountException;

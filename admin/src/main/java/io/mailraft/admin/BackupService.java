@@ -26,7 +26,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.recovery.BackupRestorer;
-import io.mailraft.queue.store.StoreException;
+import io.mailraft.replication.store.StoreException;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.io.IOException;

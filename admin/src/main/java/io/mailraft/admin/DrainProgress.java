@@ -11,7 +11,7 @@ import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.health.FaultCause;
 import io.mailraft.queue.model.GroupState;
-import io.mailraft.queue.raft.member.Member;
+import io.mailraft.replication.raft.member.Member;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.util.Collections;
 import java.util.List;

@@ -113,7 +113,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
                 .build());
   }
 
-  static MemberState toState(io.mailraft.queue.raft.member.Member.State state) {
+  static MemberState toState(io.mailraft.replication.raft.member.Member.State state) {
     return switch (state) {
       case JOINING -> MemberState.MEMBER_JOINING;
       case ACTIVE -> MemberState.MEMBER_ACTIVE;
@@ -122,7 +122,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
     };
   }
 
-  private Member toMember(io.mailraft.queue.raft.member.Member member) {
+  private Member toMember(io.mailraft.replication.raft.member.Member member) {
     return Member.newBuilder()
         .setName(member.name())
         .setAddress(member.address().toString())

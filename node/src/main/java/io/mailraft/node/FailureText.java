@@ -1,9 +1,9 @@
 package io.mailraft.node;
 
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.queue.raft.member.StorageRegistration;
 import io.mailraft.queue.recovery.Rejoin;
-import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.replication.raft.member.StorageRegistration;
+import io.mailraft.replication.store.CorruptStoreException;
 import io.mailraft.runtime.file.FileErrors;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.delivery.tls.ClientCertificate;
-import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.replication.raft.auth.PeerCertificates;
 import io.mailraft.runtime.file.PrivateFiles;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.security.account.Account;

@@ -16,7 +16,7 @@ import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.link.Rows;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.peer.PeerService;
-import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.replication.raft.ApplyResult;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -10,7 +10,7 @@ import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.shard.row.DeliveryId;
-import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.replication.store.ReplicaUnavailableException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.IdentityHashMap;

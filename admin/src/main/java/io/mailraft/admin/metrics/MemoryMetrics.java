@@ -2,8 +2,8 @@ package io.mailraft.admin.metrics;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Suppliers;
-import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.replica.ReplicaHealth;
+import io.mailraft.replication.raft.GroupMetrics;
 import io.mailraft.runtime.memory.HeapShare;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;

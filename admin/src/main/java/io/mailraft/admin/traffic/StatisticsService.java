@@ -23,7 +23,7 @@ import io.mailraft.config.value.MessageIdField;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
-import io.mailraft.queue.raft.member.Member;
+import io.mailraft.replication.raft.member.Member;
 import io.mailraft.runtime.task.Turn;
 import io.mailraft.runtime.text.AsciiCase;
 import io.mailraft.security.domain.FeedbackIds;

@@ -10,7 +10,7 @@ import io.mailraft.queue.query.GapDetector;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
-import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.replication.store.ReplicaUnavailableException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.memory.HeapShare;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.queue.replica.WebhookPositions;
-import io.mailraft.queue.store.ReplicaUnavailableException;
+import io.mailraft.replication.store.ReplicaUnavailableException;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.limit.KeyedPermits;
 import io.mailraft.runtime.shell.ShellCommand;

@@ -6,7 +6,7 @@ import io.mailraft.config.value.DomainName;
 import io.mailraft.mail.dkim.SigningPermission.Right;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.queue.store.StoreException;
+import io.mailraft.replication.store.StoreException;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.AccountLimits;
 import io.mailraft.security.account.DomainOwners.Ownership;

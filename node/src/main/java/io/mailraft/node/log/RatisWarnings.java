@@ -3,7 +3,7 @@ package io.mailraft.node.log;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
-import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.replication.raft.host.RaftHost;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -12,7 +12,7 @@ import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.SmtpSender;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.queue.raft.RaftInvariants;
+import io.mailraft.replication.raft.RaftInvariants;
 import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.SmtpSink;
 import io.mailraft.testkit.cluster.Await;

@@ -27,6 +27,8 @@ class ParserListTest {
           "router",
           "mail",
           "queue-raft",
+          "queue-service",
+          "replication",
           "delivery",
           "security",
           "policy",

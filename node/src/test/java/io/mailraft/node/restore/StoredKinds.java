@@ -8,7 +8,7 @@ import io.mailraft.api.log.EntryBackup;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.Table;
+import io.mailraft.replication.store.Table;
 import io.mailraft.security.secrets.SealedEntries;
 import java.io.IOException;
 import java.lang.reflect.Field;

@@ -8,7 +8,7 @@ import io.mailraft.api.log.CloseNotification;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.Formats;
+import io.mailraft.replication.raft.Formats;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;

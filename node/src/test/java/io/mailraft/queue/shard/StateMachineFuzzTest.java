@@ -22,7 +22,7 @@ import io.mailraft.queue.control.NodeDrains;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.replica.ControlRecords;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;

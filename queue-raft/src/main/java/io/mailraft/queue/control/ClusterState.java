@@ -1,7 +1,7 @@
 package io.mailraft.queue.control;
 
 import io.mailraft.config.receiver.ReceiverActions;
-import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.replication.raft.member.MemberList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

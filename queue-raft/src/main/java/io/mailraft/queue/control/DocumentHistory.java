@@ -1,6 +1,6 @@
 package io.mailraft.queue.control;
 
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.mailraft.queue.control;
 
 import io.mailraft.api.stored.StoredDocument;
-import io.mailraft.queue.raft.Rows;
-import io.mailraft.queue.store.Table;
-import io.mailraft.queue.store.Table.Removal;
+import io.mailraft.replication.raft.Rows;
+import io.mailraft.replication.store.Table;
+import io.mailraft.replication.store.Table.Removal;
 import java.nio.ByteBuffer;
 
 /**

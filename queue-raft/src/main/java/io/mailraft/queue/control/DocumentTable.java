@@ -1,10 +1,10 @@
 package io.mailraft.queue.control;
 
 import io.mailraft.api.log.SetDocument;
-import io.mailraft.queue.raft.ApplyResult;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.raft.ApplyResult;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.mailraft.queue.control;
 import io.mailraft.api.log.ExpireLease;
 import io.mailraft.api.log.LeaseRef;
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.replication.raft.RaftGroupHandle;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import com.google.protobuf.Parser;
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.stored.StoredEntry;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.mailraft.queue.control;
 
 import io.mailraft.api.log.EntryBackup;
 import io.mailraft.api.stored.StoredDrains;
-import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.raft.member.MemberList;
+import io.mailraft.replication.raft.member.Member;
+import io.mailraft.replication.raft.member.MemberList;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,10 +1,10 @@
 package io.mailraft.queue.peer;
 
 import io.mailraft.api.link.Refused;
-import io.mailraft.queue.raft.BusyException;
-import io.mailraft.queue.raft.BusyException.TooManyDomainsException;
-import io.mailraft.queue.raft.NotLeaderException;
-import io.mailraft.queue.raft.OlderNodeException;
+import io.mailraft.replication.raft.BusyException;
+import io.mailraft.replication.raft.BusyException.TooManyDomainsException;
+import io.mailraft.replication.raft.NotLeaderException;
+import io.mailraft.replication.raft.OlderNodeException;
 import io.mailraft.runtime.task.Failures;
 import java.util.Optional;
 

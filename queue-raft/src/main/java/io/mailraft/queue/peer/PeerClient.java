@@ -20,7 +20,7 @@ import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.link.Rows;
 import io.mailraft.api.log.Record;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.replication.raft.ApplyResult;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.HashMap;

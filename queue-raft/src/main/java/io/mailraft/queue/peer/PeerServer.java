@@ -6,7 +6,7 @@ import io.mailraft.api.link.Attach;
 import io.mailraft.api.link.CallFrame;
 import io.mailraft.api.link.Refused;
 import io.mailraft.api.log.ClaimDeliveries;
-import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.replication.raft.ApplyResult;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -12,7 +12,7 @@ import io.mailraft.api.link.RequestQuota;
 import io.mailraft.api.link.RequestSlots;
 import io.mailraft.api.log.ClaimDeliveries;
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.replication.raft.ApplyResult;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,9 +28,9 @@ public interface PeerService extends ReplicaService {
   /**
    * Proposes a record in a group that the called node leads.
    *
-   * <p>The future fails with {@link io.mailraft.queue.raft.NotLeaderException}, with {@link
-   * io.mailraft.queue.raft.BusyException}, with {@link IllegalArgumentException} if the record is
-   * invalid, with {@link io.mailraft.queue.raft.OlderNodeException} if a node could not apply the
+   * <p>The future fails with {@link io.mailraft.replication.raft.NotLeaderException}, with {@link
+   * io.mailraft.replication.raft.BusyException}, with {@link IllegalArgumentException} if the record is
+   * invalid, with {@link io.mailraft.replication.raft.OlderNodeException} if a node could not apply the
    * record, or with {@link PeerException} if the node cannot be reached.
    */
   CompletableFuture<ApplyResult> propose(int group, Record record);

@@ -1,9 +1,9 @@
 package io.mailraft.queue.remote;
 
-import io.mailraft.queue.raft.BusyException;
-import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.store.Store;
-import io.mailraft.queue.store.StoreClosedException;
+import io.mailraft.replication.raft.BusyException;
+import io.mailraft.replication.raft.RaftGroupHandle;
+import io.mailraft.replication.store.Store;
+import io.mailraft.replication.store.StoreClosedException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package io.mailraft.queue.remote;
 
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.raft.ApplyResult;
-import io.mailraft.queue.raft.BusyException;
-import io.mailraft.queue.raft.GroupMembers;
-import io.mailraft.queue.raft.OlderNodeException;
-import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.raft.group.LeadershipNotifier;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.ReadView;
-import io.mailraft.queue.store.Store;
+import io.mailraft.replication.raft.ApplyResult;
+import io.mailraft.replication.raft.BusyException;
+import io.mailraft.replication.raft.GroupMembers;
+import io.mailraft.replication.raft.OlderNodeException;
+import io.mailraft.replication.raft.RaftGroupHandle;
+import io.mailraft.replication.raft.group.LeadershipNotifier;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.ReadView;
+import io.mailraft.replication.store.Store;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;

@@ -5,7 +5,7 @@ import io.mailraft.api.log.EntryChange;
 import io.mailraft.api.stored.StoredEntry;
 import io.mailraft.queue.control.KeyValueTable;
 import io.mailraft.queue.control.Namespace;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

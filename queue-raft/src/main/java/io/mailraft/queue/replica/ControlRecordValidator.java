@@ -4,7 +4,7 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.SetDocument;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.queue.control.ControlStateMachine;
-import io.mailraft.queue.raft.ApplyException;
+import io.mailraft.replication.raft.ApplyException;
 
 /**
  * Validation of records that nodes propose to the control group. In the log, a record that cannot

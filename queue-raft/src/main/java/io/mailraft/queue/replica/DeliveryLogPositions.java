@@ -6,7 +6,7 @@ import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.UnreadEvents;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.Optional;
 
 /** Positions in the event stream up to which the files of the delivery log are on disk. */

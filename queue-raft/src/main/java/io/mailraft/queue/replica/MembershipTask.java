@@ -9,11 +9,11 @@ import io.mailraft.api.log.RenewLeases;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.raft.GroupMembers;
-import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.raft.member.MemberList;
-import io.mailraft.queue.raft.member.ReplicaPlacement;
+import io.mailraft.replication.raft.GroupMembers;
+import io.mailraft.replication.raft.RaftGroupHandle;
+import io.mailraft.replication.raft.member.Member;
+import io.mailraft.replication.raft.member.MemberList;
+import io.mailraft.replication.raft.member.ReplicaPlacement;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * first ({@link ReplicaPlacement}).
  *
  * <p>Nothing changes while a shard has no leader. All nodes must open a new shard with the same
- * members ({@link io.mailraft.queue.raft.host.RaftHost#open}).
+ * members ({@link io.mailraft.replication.raft.host.RaftHost#open}).
  */
 public final class MembershipTask {
   public static final Duration INTERVAL = Duration.ofMillis(500);

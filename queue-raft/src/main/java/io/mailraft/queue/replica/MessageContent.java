@@ -6,7 +6,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.shard.Shard;
-import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.replication.store.CorruptStoreException;
 import java.util.Optional;
 
 /**

@@ -7,7 +7,7 @@ import io.mailraft.queue.model.GroupState;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.replication.raft.RaftGroupHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

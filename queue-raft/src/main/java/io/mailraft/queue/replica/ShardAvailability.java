@@ -1,6 +1,6 @@
 package io.mailraft.queue.replica;
 
-import io.mailraft.queue.raft.RaftGroupHandle;
+import io.mailraft.replication.raft.RaftGroupHandle;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,13 +2,13 @@ package io.mailraft.queue.replica;
 
 import io.mailraft.api.link.FailedRecord;
 import io.mailraft.api.log.SkippedRecord;
-import io.mailraft.queue.raft.RaftGroupHandle;
-import io.mailraft.queue.raft.host.RaftHost;
-import io.mailraft.queue.raft.member.CurrentMembers;
-import io.mailraft.queue.raft.member.MemberList;
 import io.mailraft.queue.remote.ShardGroup;
 import io.mailraft.queue.shard.Shard;
-import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.replication.raft.RaftGroupHandle;
+import io.mailraft.replication.raft.host.RaftHost;
+import io.mailraft.replication.raft.member.CurrentMembers;
+import io.mailraft.replication.raft.member.MemberList;
+import io.mailraft.replication.store.CorruptStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -8,7 +8,7 @@ import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.shard.TimelineReader.Position;
 import io.mailraft.queue.shard.UnreadEvents;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.Comparator;
 import java.util.Optional;
 

@@ -22,7 +22,7 @@ import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.claim.ShardEvents;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.flow.Flow;
 import java.util.ArrayList;
@@ -349,7 +349,7 @@ final class ClaimScheduler implements ShardEvents {
    * Selects claims to propose, one record for each node. The result is empty if there are no queued
    * deliveries or no node has room.
    *
-   * @throws io.mailraft.queue.store.StoreException if the database cannot be read; no claim is
+   * @throws io.mailraft.replication.store.StoreException if the database cannot be read; no claim is
    *     selected then
    */
   List<ClaimDeliveries> plan() {

@@ -1,14 +1,14 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.stored.StoredCounter;
-import io.mailraft.queue.raft.ApplyException;
-import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.Pace;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.raft.ApplyException;
+import io.mailraft.replication.raft.Rows;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.ReadView;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -9,7 +9,7 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

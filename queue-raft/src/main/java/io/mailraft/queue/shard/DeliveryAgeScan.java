@@ -1,11 +1,11 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.stored.StoredClaim;
-import io.mailraft.queue.raft.ApplyException;
 import io.mailraft.queue.shard.row.AgeHistogram;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
-import io.mailraft.queue.store.Table;
+import io.mailraft.replication.raft.ApplyException;
+import io.mailraft.replication.store.ReadView;
+import io.mailraft.replication.store.Table;
 import java.util.HexFormat;
 import java.util.Optional;
 

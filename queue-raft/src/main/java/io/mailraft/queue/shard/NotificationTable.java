@@ -7,12 +7,12 @@ import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredNotification;
 import io.mailraft.api.stored.StoredNotifications;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.ApplyException;
-import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.raft.ApplyException;
+import io.mailraft.replication.raft.Rows;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.ReadView;
 
 /**
  * Open delivery status notifications (RFC 3461): which deliveries they are about, until a record

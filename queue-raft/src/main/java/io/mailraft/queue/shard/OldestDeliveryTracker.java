@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.queue.shard.row.AgeHistogram;
-import io.mailraft.queue.store.Store;
-import io.mailraft.queue.store.StoreClosedException;
+import io.mailraft.replication.store.Store;
+import io.mailraft.replication.store.StoreClosedException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;

@@ -3,12 +3,12 @@ package io.mailraft.queue.shard;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.Rows;
 import io.mailraft.queue.shard.TimelineReader.Source;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.SearchRow;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.raft.Rows;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -255,7 +255,7 @@ public final class OrderedDeliveryReader {
   }
 
   private List<DeliveryId> messages(
-      io.mailraft.queue.store.Table table, DeliveryId from, int limit) {
+      io.mailraft.replication.store.Table table, DeliveryId from, int limit) {
     List<DeliveryId> found = new ArrayList<>();
     view.scan(
         table,

@@ -3,7 +3,7 @@ package io.mailraft.queue.shard;
 import io.mailraft.api.stored.StoredDelivery;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 

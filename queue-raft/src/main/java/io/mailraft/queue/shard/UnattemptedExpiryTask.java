@@ -14,7 +14,7 @@ import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.ExpiryClock;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.StoredTexts;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

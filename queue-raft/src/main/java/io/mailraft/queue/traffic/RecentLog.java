@@ -2,8 +2,8 @@ package io.mailraft.queue.traffic;
 
 import io.mailraft.api.link.RecentResults;
 import io.mailraft.api.link.ResultCount;
-import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.traffic.TrafficHistory.Result;
+import io.mailraft.replication.store.AppliedPosition;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -8,7 +8,7 @@ import io.mailraft.api.local.MissedMinutes;
 import io.mailraft.api.local.SavedTraffic;
 import io.mailraft.api.local.ZoneTraffic;
 import io.mailraft.api.log.ReplyCategory;
-import io.mailraft.queue.store.AppliedPosition;
+import io.mailraft.replication.store.AppliedPosition;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.mailraft.queue.traffic;
 
 import io.mailraft.api.link.RecentResults;
-import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.traffic.TrafficHistory.Result;
+import io.mailraft.replication.store.AppliedPosition;
 
 /** Recorder of the results in the log of one shard. Used by the apply thread. */
 public final class TrafficRecorder {

@@ -9,21 +9,21 @@ import io.mailraft.api.log.OutcomeKind;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.FakeGroup;
 import io.mailraft.queue.FakePeerService;
-import io.mailraft.queue.QueueCluster;
 import io.mailraft.queue.control.ControlStateMachine;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
 import io.mailraft.queue.peer.DiskFullException;
 import io.mailraft.queue.peer.PeerService;
-import io.mailraft.queue.raft.ApplyResult;
-import io.mailraft.queue.raft.NotLeaderException;
-import io.mailraft.queue.raft.ratis.RatisProperties;
 import io.mailraft.queue.replica.LeaderClient;
 import io.mailraft.queue.shard.Shard;
 import io.mailraft.queue.shard.TestShardSettings;
-import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.replication.TestTimeout;
+import io.mailraft.replication.raft.ApplyResult;
+import io.mailraft.replication.raft.NotLeaderException;
+import io.mailraft.replication.raft.ratis.RatisProperties;
+import io.mailraft.replication.store.AppliedPosition;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,11 +118,11 @@ class LeaderCallsTest {
       receiver.setDemand("default", 10);
       receiver.onLease(new NodeLease.Lease(1, EPOCH));
       leader.receivers.getFirst().claims(claim(1, 3), 3);
-      QueueCluster.await("read of the claim", () -> receiver.reading().isPresent());
+      TestTimeout.await("read of the claim", () -> receiver.reading().isPresent());
 
       receiver.setPaused(true);
 
-      QueueCluster.await("another subscription", () -> leader.attached.size() == 2);
+      TestTimeout.await("another subscription", () -> leader.attached.size() == 2);
       assertThat(leader.attached.getLast().getHoldingList()).isEmpty();
       assertThat(leader.attached.getLast().getWantedMap()).isEmpty();
     }
@@ -137,7 +137,7 @@ class LeaderCallsTest {
     CompletableFuture<ApplyResult> patient =
         client.submit(Record.getDefaultInstance(), Duration.ofHours(1));
     assertThat(result).as("on its way, and no answer comes").isNotDone();
-    QueueCluster.await(
+    TestTimeout.await(
         "timeout",
         () -> {
           client.expire();
@@ -200,7 +200,7 @@ class LeaderCallsTest {
     CompletableFuture<ApplyResult> result =
         client.submit(Record.getDefaultInstance(), Duration.ofHours(1));
     client.following(Optional.of(FakeGroup.LEADER));
-    QueueCluster.await("refusals", () -> refusals.get() > 1);
+    TestTimeout.await("refusals", () -> refusals.get() > 1);
     assertThat(result).isNotDone();
     slow.complete(new ApplyResult.Accepted(9, 0));
     assertThat(result.get(60, TimeUnit.SECONDS)).isEqualTo(new ApplyResult.Accepted(9, 0));
@@ -233,7 +233,7 @@ class LeaderCallsTest {
     for (int i = 0; i < 20; i++) {
       client.following(Optional.of(FakeGroup.LEADER));
     }
-    first.completeExceptionally(new io.mailraft.queue.raft.BusyException("full"));
+    first.completeExceptionally(new io.mailraft.replication.raft.BusyException("full"));
     assertThat(timer.getQueue()).hasSizeLessThanOrEqualTo(1);
     client.close();
   }
@@ -257,8 +257,8 @@ class LeaderCallsTest {
       reporter.report(1, EPOCH, outcome(2, OutcomeKind.BOUNCED));
       reporter.report(1, EPOCH, outcome(3, OutcomeKind.DELIVERED));
       reporter.start();
-      QueueCluster.await("confirmations", () -> confirmed.size() == 3);
-      QueueCluster.await("an empty journal", () -> journal.open().isEmpty());
+      TestTimeout.await("confirmations", () -> confirmed.size() == 3);
+      TestTimeout.await("an empty journal", () -> journal.open().isEmpty());
     }
   }
 
@@ -280,10 +280,10 @@ class LeaderCallsTest {
                 })) {
       reporter.start();
       reporter.report(1, EPOCH, outcome(1, OutcomeKind.DELIVERED));
-      QueueCluster.await("the exception", () -> !broken.get());
+      TestTimeout.await("the exception", () -> !broken.get());
       reporter.report(1, EPOCH, outcome(2, OutcomeKind.DELIVERED));
-      QueueCluster.await("confirmations", () -> confirmed.size() == 2);
-      QueueCluster.await("an empty journal", () -> journal.open().isEmpty());
+      TestTimeout.await("confirmations", () -> confirmed.size() == 2);
+      TestTimeout.await("an empty journal", () -> journal.open().isEmpty());
     }
   }
 
@@ -307,7 +307,7 @@ class LeaderCallsTest {
     try (ClaimReceiver receiver = receiver(leader)) {
       receiver.onLease(new NodeLease.Lease(1, EPOCH));
       receiver.setDemand("default", 5);
-      QueueCluster.await("a credit", () -> handedIn.equals(List.of(true)));
+      TestTimeout.await("a credit", () -> handedIn.equals(List.of(true)));
     }
   }
 
@@ -354,7 +354,7 @@ class LeaderCallsTest {
       assertThat(leader.attached).hasSize(1);
       // The fake group has no database, so reading the rows throws.
       leader.receivers.getFirst().claims(claim(1, 3), 3);
-      QueueCluster.await("another subscription", () -> leader.attached.size() == 2);
+      TestTimeout.await("another subscription", () -> leader.attached.size() == 2);
       assertThat(leader.attached.getLast().getHoldingList()).isEmpty();
     }
   }
@@ -367,7 +367,7 @@ class LeaderCallsTest {
       receiver.onLease(new NodeLease.Lease(1, EPOCH));
       leader.receivers.getFirst().claims(claim(1, 3), 3);
       applied.completeExceptionally(new NotLeaderException("shard-0", Optional.empty()));
-      QueueCluster.await("another subscription", () -> leader.attached.size() == 2);
+      TestTimeout.await("another subscription", () -> leader.attached.size() == 2);
       assertThat(leader.attached.getLast().getHoldingList()).isEmpty();
     }
   }

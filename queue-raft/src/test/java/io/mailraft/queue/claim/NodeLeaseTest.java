@@ -8,14 +8,13 @@ import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.FakeGroup;
 import io.mailraft.queue.FakePeerService;
-import io.mailraft.queue.QueueCluster;
-import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.control.ControlStateMachine;
-import io.mailraft.queue.raft.ApplyResult;
 import io.mailraft.queue.replica.LeaderClient;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.TestTimeout;
+import io.mailraft.replication.raft.ApplyResult;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -93,17 +92,17 @@ class NodeLeaseTest {
       lease.start(held -> {});
       lease.first().get(TestTimeout.MAX.toSeconds(), TimeUnit.SECONDS);
       assertThat(lease.alive(EPOCH)).isTrue();
-      QueueCluster.await("a renewal that is not applied yet", () -> applying.size() == 1);
+      TestTimeout.await("a renewal that is not applied yet", () -> applying.size() == 1);
       now.addAndGet(TERM.toNanos());
       assertThat(lease.alive(EPOCH)).as("the term is over, and nothing was applied").isFalse();
 
       // Now applied. The term is counted from the request, so this renewal has already expired.
       applying.getFirst().complete(AppliedPosition.START);
-      QueueCluster.await("the next renewal", () -> applying.size() == 2);
+      TestTimeout.await("the next renewal", () -> applying.size() == 2);
       assertThat(lease.alive(EPOCH)).isFalse();
       assertThat(leader.proposed).as("a join and two renewals").hasSize(3);
       applying.getLast().complete(AppliedPosition.START);
-      QueueCluster.await("a lease that is alive", () -> lease.alive(EPOCH));
+      TestTimeout.await("a lease that is alive", () -> lease.alive(EPOCH));
     }
     control.close();
   }

@@ -7,11 +7,11 @@ import io.mailraft.api.log.JoinNode;
 import io.mailraft.api.log.NodeAddresses;
 import io.mailraft.api.log.RaiseLevel;
 import io.mailraft.api.log.Record;
-import io.mailraft.queue.raft.ApplyResult;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.FormatLevel;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.raft.ApplyResult;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.FormatLevel;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

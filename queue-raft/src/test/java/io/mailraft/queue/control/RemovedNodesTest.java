@@ -10,12 +10,12 @@ import io.mailraft.api.log.Record;
 import io.mailraft.api.log.RenewLeases;
 import io.mailraft.api.log.WriteEntries;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.raft.ApplyResult;
-import io.mailraft.queue.raft.member.Member;
-import io.mailraft.queue.raft.member.MemberList;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.raft.ApplyResult;
+import io.mailraft.replication.raft.member.Member;
+import io.mailraft.replication.raft.member.MemberList;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

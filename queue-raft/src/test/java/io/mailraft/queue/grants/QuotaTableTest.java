@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.GrantQuota;
 import io.mailraft.api.log.QuotaGrant;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package io.mailraft.queue.grants;
 
 import io.mailraft.api.link.SlotRequest;
 import io.mailraft.api.log.GrantSlots;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

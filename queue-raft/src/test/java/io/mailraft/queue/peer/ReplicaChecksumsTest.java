@@ -3,10 +3,10 @@ package io.mailraft.queue.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
-import io.mailraft.queue.store.Table;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
+import io.mailraft.replication.store.Table;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.shard.StoredContent;
-import io.mailraft.queue.store.CorruptStoreException;
+import io.mailraft.replication.store.CorruptStoreException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.api.log.Record;
 import io.mailraft.queue.FakeGroup;
 import io.mailraft.queue.FakePeerService;
-import io.mailraft.queue.QueueCluster;
-import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.replication.TestTimeout;
+import io.mailraft.replication.raft.ApplyResult;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +26,7 @@ final class RecordAgeTest {
       LeaderClient client =
           new LeaderClient(1, new FakeGroup(), leader, Map.of(FakeGroup.LEADER, leader), timer);
       var _ = client.submit(Record.getDefaultInstance(), LONG);
-      QueueCluster.await("old record", () -> client.longestWait().compareTo(SHORT) > 0);
+      TestTimeout.await("old record", () -> client.longestWait().compareTo(SHORT) > 0);
 
       answer.complete(new ApplyResult.Accepted(1, 0));
 

@@ -6,8 +6,8 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 

@@ -9,9 +9,9 @@ import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -1,7 +1,7 @@
 package io.mailraft.queue.shard;
 
-import io.mailraft.queue.store.ReadView;
-import io.mailraft.queue.store.Table;
+import io.mailraft.replication.store.ReadView;
+import io.mailraft.replication.store.Table;
 import java.util.Optional;
 
 /** View that counts the rows that are read. */

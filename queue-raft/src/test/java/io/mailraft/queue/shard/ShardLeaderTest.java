@@ -335,8 +335,8 @@ class ShardLeaderTest {
             .start(() ->
                 stateMachine.apply(
                     io.mailraft.api.log.Entry.getDefaultInstance(),
-                    new io.mailraft.queue.store.AppliedPosition(1, 1, 1),
-                    new io.mailraft.queue.store.MemoryStore(ShardKeys.ALL).begin()));
+                    new io.mailraft.replication.store.AppliedPosition(1, 1, 1),
+                    new io.mailraft.replication.store.MemoryStore(ShardKeys.ALL).begin()));
     assertThat(applying.join(Duration.ofSeconds(60))).isTrue();
     Thread stopping = Thread.ofVirtual().start(leader::close);
     assertThat(stopping.join(Duration.ofSeconds(60))).as("stopped").isTrue();

@@ -17,7 +17,7 @@ import io.mailraft.queue.shard.row.EventRow;
 import io.mailraft.queue.shard.row.HistoryTotals;
 import io.mailraft.queue.shard.row.SearchRow;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.link.Refused;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.raft.ApplyResult;
+import io.mailraft.replication.raft.ApplyResult;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -2,8 +2,8 @@ package io.mailraft.queue.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.traffic.TrafficHistory.Result;
+import io.mailraft.replication.store.AppliedPosition;
 import org.junit.jupiter.api.Test;
 
 /** Results that a replica keeps for nodes without one. */

@@ -3,11 +3,11 @@ package io.mailraft.queue.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.ReplyCategory;
-import io.mailraft.queue.store.AppliedPosition;
 import io.mailraft.queue.traffic.TrafficHistory.HostResults;
 import io.mailraft.queue.traffic.TrafficHistory.LastResults;
 import io.mailraft.queue.traffic.TrafficHistory.Minute;
 import io.mailraft.queue.traffic.TrafficHistory.Result;
+import io.mailraft.replication.store.AppliedPosition;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

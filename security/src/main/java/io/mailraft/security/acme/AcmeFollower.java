@@ -5,7 +5,7 @@ import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.queue.ClusterMembership;
-import io.mailraft.queue.store.StoreException;
+import io.mailraft.replication.store.StoreException;
 import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;

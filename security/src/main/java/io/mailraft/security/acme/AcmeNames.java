@@ -12,7 +12,7 @@ import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.raft.member.Member;
+import io.mailraft.replication.raft.member.Member;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -4,7 +4,7 @@ import com.google.common.base.Suppliers;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import io.mailraft.config.node.ListenerCertificate;
-import io.mailraft.queue.raft.auth.Signatures;
+import io.mailraft.replication.raft.auth.Signatures;
 import io.mailraft.runtime.file.FileErrors;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.Findings;

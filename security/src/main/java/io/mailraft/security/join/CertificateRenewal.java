@@ -2,7 +2,7 @@ package io.mailraft.security.join;
 
 import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.replication.raft.auth.PeerCertificates;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.Files;

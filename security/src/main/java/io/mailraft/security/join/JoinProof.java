@@ -2,7 +2,7 @@ package io.mailraft.security.join;
 
 import com.google.protobuf.ByteString;
 import io.mailraft.api.member.JoinRequest;
-import io.mailraft.queue.raft.auth.Signatures;
+import io.mailraft.replication.raft.auth.Signatures;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.PublicKey;

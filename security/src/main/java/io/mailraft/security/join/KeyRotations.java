@@ -10,7 +10,7 @@ import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
-import io.mailraft.queue.raft.member.Member;
+import io.mailraft.replication.raft.member.Member;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;

@@ -5,7 +5,7 @@ import io.mailraft.api.secrets.RotationStep;
 import io.mailraft.api.secrets.StoredRotation;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.raft.member.Member;
+import io.mailraft.replication.raft.member.Member;
 import io.mailraft.security.secrets.SealedEntries;
 import io.mailraft.security.secrets.SecretsKey;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.mailraft.api.secrets.StoredRotation;
 import io.mailraft.api.secrets.StoredRotationReport;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.replication.raft.auth.PeerCertificates;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
-import io.mailraft.queue.raft.auth.NodeAdmission.RefusedException;
+import io.mailraft.replication.raft.auth.NodeAdmission.RefusedException;
 import io.mailraft.runtime.file.PrivateFiles;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;

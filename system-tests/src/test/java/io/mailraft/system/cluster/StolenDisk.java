@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import io.mailraft.api.secrets.SealedSecret;
 import io.mailraft.config.node.PeerCertificateFiles;
-import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.replication.raft.auth.PeerCertificates;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;

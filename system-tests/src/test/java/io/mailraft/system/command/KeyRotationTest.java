@@ -14,7 +14,7 @@ import io.mailraft.config.node.PeerCertificateFiles;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.ops.backup.BackupFile;
-import io.mailraft.queue.raft.auth.PeerCertificates;
+import io.mailraft.replication.raft.auth.PeerCertificates;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;

@@ -1,7 +1,7 @@
 package io.mailraft.system.upgrade;
 
 import com.google.protobuf.Message;
-import io.mailraft.queue.raft.Formats;
+import io.mailraft.replication.raft.Formats;
 import io.mailraft.testkit.cluster.NodeLauncher;
 import java.io.ByteArrayOutputStream;
 import java.io.File;

@@ -26,7 +26,7 @@ public enum SeededBug {
    * applied.
    */
   ACK_BEFORE_COMMIT(
-      "io.mailraft.queue.raft.group.Proposer",
+      "io.mailraft.replication.raft.group.Proposer",
       Edit.before("propose", ReturnInstruction.class::isInstance, Code::completeAtOnce)),
   /** The claims of a node with an expired lease do not return to the queue. */
   LOSE_CLAIM(
@@ -45,11 +45,11 @@ public enum SeededBug {
       Edit.atStart("checkLeader", code -> code.iconst_1().ireturn())),
   /** A node accepts any storage of another node as the known one, even an empty one. */
   KNOW_ANY_STORAGE(
-      "io.mailraft.queue.raft.member.StorageMembership",
+      "io.mailraft.replication.raft.member.StorageMembership",
       Edit.atStart("register", code -> code.iconst_1().ireturn())),
   /** Nodes do not compare the marks of their storages, so an old copy of a disk can start. */
   IGNORE_MARKS(
-      "io.mailraft.queue.raft.member.StorageHistory",
+      "io.mailraft.replication.raft.member.StorageHistory",
       Edit.atStart("lacks", code -> code.iconst_0().ireturn())),
   /** Writes through a file channel, such as those of the Raft log, are not synced to disk. */
   NO_FSYNC("sun.nio.ch.FileChannelImpl", Edit.atStart("force", CodeBuilder::return_)),
@@ -82,7 +82,7 @@ public enum SeededBug {
       "io.mailraft.queue.shard.DeliveryTable",
       Edit.replace(
           "end",
-          isCall("io/mailraft/queue/store/AppliedPosition", "stampMillis"),
+          isCall("io/mailraft/replication/store/AppliedPosition", "stampMillis"),
           Code::useLocalClock)),
   /** Every attempt leaves two files open. */
   LEAK_FILES(
@@ -147,7 +147,7 @@ public enum SeededBug {
       Edit.atStart("isRequested", code -> code.iconst_0().ireturn())),
   /** A sick node keeps the groups that it leads. */
   KEEP_LEADERSHIP(
-      "io.mailraft.queue.raft.host.LeadershipTransfer",
+      "io.mailraft.replication.raft.host.LeadershipTransfer",
       Edit.atStart("isReady", code -> code.iconst_0().ireturn()),
       Edit.atStart("giveUp", CodeBuilder::return_),
       Edit.atStart("requestElection", code -> code.iconst_1().ireturn())),
@@ -228,7 +228,7 @@ public enum SeededBug {
     private static final ClassDesc KIND = ClassDesc.of("io.mailraft.api.log.OutcomeKind");
     private static final ClassDesc AGENT = ClassDesc.of(SeededBugAgent.class.getName());
     private static final ClassDesc ACCEPTED =
-        ClassDesc.of("io.mailraft.queue.raft.ApplyResult").nested("Accepted");
+        ClassDesc.of("io.mailraft.replication.raft.ApplyResult").nested("Accepted");
     private static final MethodTypeDesc RETURNS_BOOLEAN =
         MethodTypeDesc.of(ConstantDescs.CD_boolean);
 

@@ -3,7 +3,7 @@ package io.mailraft.ingress.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.queue.store.StoreClosedException;
+import io.mailraft.replication.store.StoreClosedException;
 import org.junit.jupiter.api.Test;
 
 class ErrorMapperTest {

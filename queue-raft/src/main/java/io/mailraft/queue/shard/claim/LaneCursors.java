@@ -3,7 +3,7 @@ package io.mailraft.queue.shard.claim;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -101,7 +101,7 @@ public final class LaneCursors {
     /**
      * Reads the database. Needs no lock.
      *
-     * @throws io.mailraft.queue.store.StoreException if the database cannot be read
+     * @throws io.mailraft.replication.store.StoreException if the database cannot be read
      */
     public void read() {
       for (byte[] key : returned) {

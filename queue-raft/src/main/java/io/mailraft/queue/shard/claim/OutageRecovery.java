@@ -6,7 +6,7 @@ import io.mailraft.config.zone.NextHopState;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

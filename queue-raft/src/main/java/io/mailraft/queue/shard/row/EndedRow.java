@@ -5,7 +5,7 @@ import io.mailraft.api.log.Envelope;
 import io.mailraft.api.log.NotificationRef;
 import io.mailraft.api.stored.StoredMessage;
 import io.mailraft.queue.model.MessageId;
-import io.mailraft.queue.raft.Rows;
+import io.mailraft.replication.raft.Rows;
 
 /**
  * Value of the row of an ended message. It omits data that only delivery needs, above all the DKIM

@@ -3,9 +3,9 @@ package io.mailraft.queue.shard.row;
 import io.mailraft.api.log.ExpiryCheck;
 import io.mailraft.api.stored.StoredExpiryClock;
 import io.mailraft.api.stored.StoredZoneStart;
-import io.mailraft.queue.raft.Rows;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.raft.Rows;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.ReadView;
 import java.util.Map;
 import java.util.TreeMap;
 

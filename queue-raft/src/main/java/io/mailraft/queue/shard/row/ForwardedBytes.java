@@ -1,8 +1,8 @@
 package io.mailraft.queue.shard.row;
 
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.ReadView;
 import java.nio.ByteBuffer;
 
 /**

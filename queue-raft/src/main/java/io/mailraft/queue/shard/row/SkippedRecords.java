@@ -3,9 +3,9 @@ package io.mailraft.queue.shard.row;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.Entry;
 import io.mailraft.api.log.SkippedRecord;
-import io.mailraft.queue.raft.Rows;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.raft.Rows;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.ReadView;
 
 /**
  * Records that a shard has skipped. Nodes repeat a record until it has a result, so the shard must

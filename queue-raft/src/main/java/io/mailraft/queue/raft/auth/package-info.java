@@ -1,7 +1,0 @@
-/**
- * Authentication at the Raft port: the cluster secret, certificates of nodes, and requests to join.
- */
-@NullMarked
-package io.mailraft.queue.raft.auth;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** One replica of a Raft group: proposals, apply, its database and snapshots. */
-@NullMarked
-package io.mailraft.queue.raft.group;
-
-import org.jspecify.annotations.NullMarked;
