@@ -29,6 +29,7 @@
     <module>router</module>
     <module>plugin-api</module>
     <module>mail</module>
+    <module>http</module>
     <module>patched-ratis</module>
     <module>replication</module>
     <module>queue-raft</module>
@@ -256,6 +257,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-ingress</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-http</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

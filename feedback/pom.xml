@@ -38,6 +38,10 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-replication</artifactId>
     </dependency>
     <dependency>

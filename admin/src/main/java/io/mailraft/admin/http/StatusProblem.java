@@ -11,7 +11,7 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.grpc.UnframedGrpcErrorHandler;
 import io.grpc.Status;
-import io.mailraft.ingress.http.server.ApiError;
+import io.mailraft.http.server.ApiError;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

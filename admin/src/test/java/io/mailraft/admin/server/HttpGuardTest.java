@@ -14,7 +14,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.ingress.http.connection.ConnectionAdmission;
+import io.mailraft.http.connection.ConnectionAdmission;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.prometheusmetrics.PrometheusConfig;

@@ -23,7 +23,7 @@ import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.ingress.http.connection.PipeliningLimit;
+import io.mailraft.http.connection.PipeliningLimit;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.account.AccessFixtures;
 import io.mailraft.security.auth.FileWatcher;

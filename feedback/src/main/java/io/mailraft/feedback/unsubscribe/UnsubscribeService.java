@@ -8,7 +8,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.http.server.RequestEnd;
 import io.mailraft.runtime.text.AsciiCase;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
-import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.address.AddressList;

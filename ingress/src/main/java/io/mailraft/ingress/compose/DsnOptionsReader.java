@@ -2,7 +2,7 @@ package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Splitter;
-import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.smtp.DsnOptions;
 import io.mailraft.mail.smtp.Xtext;

@@ -3,7 +3,7 @@ package io.mailraft.ingress.compose;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
-import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.syntax.HeaderEncoder;

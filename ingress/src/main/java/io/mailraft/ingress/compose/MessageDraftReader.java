@@ -2,8 +2,8 @@ package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.problem.Suggestion;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.ingress.compose.content.PartContent;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.address.AddressLimit;

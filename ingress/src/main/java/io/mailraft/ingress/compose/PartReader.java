@@ -2,10 +2,10 @@ package io.mailraft.ingress.compose;
 
 import com.fasterxml.jackson.core.JsonToken;
 import io.mailraft.config.problem.Suggestion;
+import io.mailraft.http.json.JsonReader;
+import io.mailraft.http.json.JsonStrings;
 import io.mailraft.ingress.compose.content.DataUrl;
 import io.mailraft.ingress.compose.content.PartContent;
-import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.ingress.json.JsonStrings;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.header.HeaderField;
 import io.mailraft.mail.syntax.HeaderEncoder;

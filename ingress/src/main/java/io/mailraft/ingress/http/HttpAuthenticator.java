@@ -12,7 +12,7 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.node.ListenerAuth;
-import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.http.server.RequestEnd;
 import io.mailraft.ingress.http.ses.SesAuthenticator;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.account.Credentials;

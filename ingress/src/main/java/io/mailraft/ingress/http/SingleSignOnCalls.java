@@ -19,7 +19,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.config.document.ConsoleSettings;
 import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
-import io.mailraft.ingress.http.server.RequestEnd;
+import io.mailraft.http.server.RequestEnd;
 import io.mailraft.ingress.http.submission.Audit;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.json.Json;

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.compose;
 
-import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;

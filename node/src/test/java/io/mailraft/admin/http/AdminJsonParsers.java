@@ -3,7 +3,7 @@ package io.mailraft.admin.http;
 import com.linecorp.armeria.common.HttpData;
 import io.grpc.protobuf.ProtoUtils;
 import io.mailraft.api.admin.Selection;
-import io.mailraft.ingress.json.JsonMessages;
+import io.mailraft.http.json.JsonMessages;
 import io.mailraft.runtime.memory.HeapBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.ingress.http.server.ErrorMapper;
+import io.mailraft.ingress.http.submission.ErrorMapper;
 import io.mailraft.node.rig.SendApiCase;
 import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;

@@ -33,6 +33,7 @@ class ParserListTest {
           "security",
           "policy",
           "ingress",
+          "http",
           "feedback",
           "admin",
           "node");

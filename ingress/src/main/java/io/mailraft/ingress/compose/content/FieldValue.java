@@ -1,6 +1,6 @@
 package io.mailraft.ingress.compose.content;
 
-import io.mailraft.ingress.json.JsonStrings;
+import io.mailraft.http.json.JsonStrings;
 import io.mailraft.mail.InputException;
 import io.mailraft.runtime.memory.HeapReservation;
 import java.io.ByteArrayInputStream;

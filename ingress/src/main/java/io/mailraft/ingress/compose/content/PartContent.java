@@ -1,7 +1,7 @@
 package io.mailraft.ingress.compose.content;
 
 import com.google.common.base.CharMatcher;
-import io.mailraft.ingress.json.JsonStrings;
+import io.mailraft.http.json.JsonStrings;
 import io.mailraft.mail.InputException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

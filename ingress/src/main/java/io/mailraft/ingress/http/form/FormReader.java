@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.form;
 
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.SpoolFile;

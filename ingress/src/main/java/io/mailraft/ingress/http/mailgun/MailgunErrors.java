@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.mailgun;
 
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.ErrorFormat;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.ErrorFormat;
 import java.util.Map;
 import java.util.stream.Stream;
 

@@ -1,9 +1,9 @@
 package io.mailraft.ingress.http.resend;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.v1.BatchEndpoint;
 import io.mailraft.ingress.http.v1.BatchResponse;
 import io.mailraft.ingress.http.v1.MessageSubmitter;

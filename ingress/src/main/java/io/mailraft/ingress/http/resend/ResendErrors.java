@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.resend;
 
 import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.ErrorFormat;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.ErrorFormat;
 import java.util.List;
 
 /** Errors in the format of Resend, with the names that its client libraries know. */

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.http.resend;
 
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.queue.model.MessageId;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;

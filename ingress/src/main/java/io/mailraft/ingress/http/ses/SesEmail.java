@@ -2,6 +2,8 @@ package io.mailraft.ingress.http.ses;
 
 import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftBuilder;
@@ -9,8 +11,6 @@ import io.mailraft.ingress.compose.MessageDraftBuilder.AddressField;
 import io.mailraft.ingress.compose.MessageDraftBuilder.TextType;
 import io.mailraft.ingress.compose.content.FieldValue;
 import io.mailraft.ingress.compose.content.PartContent;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HeaderEnvelope;

@@ -3,8 +3,8 @@ package io.mailraft.ingress.http.ses;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.ErrorFormat;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.ErrorFormat;
 import java.util.Map;
 import java.util.Optional;
 

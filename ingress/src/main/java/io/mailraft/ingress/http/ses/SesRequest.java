@@ -2,9 +2,9 @@ package io.mailraft.ingress.http.ses;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.common.base.Splitter;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.ingress.compose.content.FieldValue;
 import io.mailraft.ingress.http.form.FormField;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.runtime.text.TextForm;

@@ -5,7 +5,7 @@ import io.mailraft.config.node.HttpConfig;
 import io.mailraft.config.node.HttpConfig.AnonymousScope;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.EnumNames;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;

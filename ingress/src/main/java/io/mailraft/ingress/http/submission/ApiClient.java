@@ -2,7 +2,7 @@ package io.mailraft.ingress.http.submission;
 
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.HostNames;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.InputException;

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.http.submission;
 
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.runtime.memory.HeapShare;
 import java.io.IOException;

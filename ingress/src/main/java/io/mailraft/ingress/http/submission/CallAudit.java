@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.submission;
 
 import com.google.common.base.Throwables;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.CommittedChanges;
 import io.mailraft.security.account.Account;

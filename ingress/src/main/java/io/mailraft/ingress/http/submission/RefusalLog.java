@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.submission;
 
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.ingress.submission.RefusedMessage;
 import io.mailraft.mail.address.Mailbox;

@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.model.QueueException;

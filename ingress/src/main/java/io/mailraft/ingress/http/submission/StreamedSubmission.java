@@ -1,9 +1,9 @@
 package io.mailraft.ingress.http.submission;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.http.server.ApiException;
 import io.mailraft.ingress.compose.MailEnvelope;
 import io.mailraft.ingress.compose.MessageDraft;
-import io.mailraft.ingress.http.server.ApiException;
 import io.mailraft.ingress.submission.ClientEnvelope;
 import io.mailraft.ingress.submission.ClientInfo;
 import io.mailraft.ingress.submission.IncomingMessage;

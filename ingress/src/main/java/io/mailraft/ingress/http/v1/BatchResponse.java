@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.v1;
 
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.HttpCall;
 import java.io.IOException;
 
 /** Response to a batch. Results can be added by several threads. */

@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.v1;
 
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.runtime.json.Json;
 import java.io.IOException;

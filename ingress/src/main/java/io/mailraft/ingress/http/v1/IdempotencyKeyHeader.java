@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.v1;
 
 import com.google.common.hash.Hashing;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;

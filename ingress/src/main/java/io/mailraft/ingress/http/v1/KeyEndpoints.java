@@ -10,7 +10,7 @@ import io.mailraft.api.admin.Role;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.DomainName;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.CallAudit;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.QueueException;

@@ -1,13 +1,13 @@
 package io.mailraft.ingress.http.v1;
 
+import io.mailraft.http.json.JsonReader;
+import io.mailraft.http.json.RequestFingerprint;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftReader;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RefusalLog;
-import io.mailraft.ingress.json.JsonReader;
-import io.mailraft.ingress.json.RequestFingerprint;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;

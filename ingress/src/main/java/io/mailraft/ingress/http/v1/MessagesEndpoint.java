@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.v1;
 
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;

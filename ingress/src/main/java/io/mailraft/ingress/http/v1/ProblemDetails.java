@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.v1;
 
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.ErrorFormat;
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.ErrorFormat;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

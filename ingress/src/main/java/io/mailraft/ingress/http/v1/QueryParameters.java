@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.v1;
 
 import io.mailraft.config.value.Dates;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.MessageHistory;

@@ -2,7 +2,7 @@ package io.mailraft.ingress.http.v1;
 
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.Durations;
-import io.mailraft.ingress.json.JsonReader;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.ingress.submission.IncomingMessage;
 import io.mailraft.mail.InputException;
 import java.io.IOException;

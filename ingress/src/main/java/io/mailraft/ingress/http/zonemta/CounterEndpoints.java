@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.config.address.MailDomain;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;

@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.MediaType;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.queue.model.OpenMessage;
 import io.mailraft.queue.model.QueueException;

@@ -1,6 +1,6 @@
 package io.mailraft.ingress.http.zonemta;
 
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.queue.query.QueueBrowser;

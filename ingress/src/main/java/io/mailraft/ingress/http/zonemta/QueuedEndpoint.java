@@ -2,9 +2,9 @@ package io.mailraft.ingress.http.zonemta;
 
 import com.google.common.base.CharMatcher;
 import com.linecorp.armeria.common.HttpStatus;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.mail.InputException;

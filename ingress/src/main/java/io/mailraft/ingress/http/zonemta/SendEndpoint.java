@@ -1,14 +1,14 @@
 package io.mailraft.ingress.http.zonemta;
 
+import io.mailraft.http.json.JsonReader;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftReader;
-import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.DraftSubmitter;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RefusalLog;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.ingress.submission.SubmissionOptions;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.Spool;

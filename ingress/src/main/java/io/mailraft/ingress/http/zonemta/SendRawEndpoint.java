@@ -1,7 +1,7 @@
 package io.mailraft.ingress.http.zonemta;
 
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.ApiClient;
 import io.mailraft.ingress.http.submission.HeaderEnvelope;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;

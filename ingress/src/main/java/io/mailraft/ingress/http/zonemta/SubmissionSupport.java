@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.zonemta;
 
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.mail.address.Mailbox;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.runtime.json.Json;

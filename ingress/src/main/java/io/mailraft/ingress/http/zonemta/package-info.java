@@ -20,7 +20,7 @@
  *
  * <h2>Failure</h2>
  *
- * See {@link io.mailraft.ingress.http.server.BlockingCalls}. Until the node accepts mail, every
+ * See {@link io.mailraft.http.server.BlockingCalls}. Until the node accepts mail, every
  * call gets 503.
  *
  * <h2>Security</h2>

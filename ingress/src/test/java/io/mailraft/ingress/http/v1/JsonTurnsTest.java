@@ -3,9 +3,9 @@ package io.mailraft.ingress.http.v1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.ingress.compose.MessageDraft;
 import io.mailraft.ingress.compose.MessageDraftReader;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.address.AddressLimit;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;

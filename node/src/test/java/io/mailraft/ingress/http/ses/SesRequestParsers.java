@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.ses;
 
 import com.linecorp.armeria.common.MediaType;
+import io.mailraft.http.json.JsonReader;
 import io.mailraft.ingress.http.form.FormReader;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
 import io.mailraft.node.parsers.ScratchDirectory;

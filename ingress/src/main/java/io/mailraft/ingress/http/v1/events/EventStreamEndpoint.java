@@ -2,8 +2,8 @@ package io.mailraft.ingress.http.v1.events;
 
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.api.EventNames;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;

@@ -4,7 +4,7 @@ import io.mailraft.config.address.AddressFilter;
 import io.mailraft.config.address.MailDomain;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.value.MessageIdField;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.CursorCipher;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;

@@ -10,7 +10,7 @@ import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.StatisticsRow;
 import io.mailraft.api.admin.StatisticsStep;
 import io.mailraft.api.csv.StatisticsCsv;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;

@@ -1,5 +1,0 @@
-/** Limits on HTTP connections, as handlers of Netty's pipeline (I13). */
-@NullMarked
-package io.mailraft.ingress.http.connection;
-
-import org.jspecify.annotations.NullMarked;
