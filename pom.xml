@@ -37,6 +37,7 @@
     <module>delivery</module>
     <module>security</module>
     <module>policy</module>
+    <module>events</module>
     <module>ingress</module>
     <module>feedback</module>
     <module>admin</module>
@@ -267,6 +268,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-feedback</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-events</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -18,10 +18,6 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-api-client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-runtime</artifactId>
     </dependency>
     <dependency>
@@ -66,11 +62,11 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-ingress</artifactId>
+      <artifactId>mailraft-events</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.google.errorprone</groupId>
-      <artifactId>error_prone_annotations</artifactId>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-ingress</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>
@@ -97,10 +93,6 @@
       <artifactId>caffeine</artifactId>
     </dependency>
     <dependency>
-      <groupId>dnsjava</groupId>
-      <artifactId>dnsjava</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
     </dependency>
@@ -119,16 +111,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.standardwebhooks</groupId>
-      <artifactId>standardwebhooks</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.networknt</groupId>
-      <artifactId>json-schema-validator</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-replication</artifactId>
       <type>test-jar</type>
@@ -143,12 +125,6 @@
     <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-service</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-ingress</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

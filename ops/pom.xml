@@ -104,7 +104,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <excludeGroupIds>com.github.ben-manes,com.linecorp,com.nimbusds,commons-io,io.micrometer,io.netty,io.prometheus,net.bytebuddy,org.apache,org.bitbucket.b_c,org.bouncycastle,org.mozilla,org.rocksdb,org.shredzone,org.webjars,software.amazon</excludeGroupIds>
-              <excludeArtifactIds>mailraft-admin,mailraft-delivery,mailraft-feedback,mailraft-http,mailraft-ingress,mailraft-mail,mailraft-node,mailraft-patched-ratis,mailraft-policy,mailraft-queue-raft,mailraft-queue-service,mailraft-replication,mailraft-security</excludeArtifactIds>
+              <excludeArtifactIds>mailraft-admin,mailraft-delivery,mailraft-events,mailraft-feedback,mailraft-http,mailraft-ingress,mailraft-mail,mailraft-node,mailraft-patched-ratis,mailraft-policy,mailraft-queue-raft,mailraft-queue-service,mailraft-replication,mailraft-security</excludeArtifactIds>
               <prefix>LIB</prefix>
               <outputFile>${project.build.directory}/mailraft/lib/commands.classpath</outputFile>
             </configuration>

@@ -14,7 +14,7 @@ import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.status.SiteReport;
 import io.mailraft.delivery.status.SiteStatus;
 import io.mailraft.delivery.trace.ConversationTracer;
-import io.mailraft.feedback.log.DeliveryLog;
+import io.mailraft.events.log.DeliveryLog;
 import io.mailraft.ingress.submission.RefusedSubmissions;
 import io.mailraft.queue.QueueStatus;
 import io.mailraft.runtime.health.HealthChecks;

@@ -8,7 +8,7 @@ import io.mailraft.config.feedback.TrustedReporters;
 import io.mailraft.config.hook.WebhookConfig;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ZoneConfig;
-import io.mailraft.feedback.webhook.EndpointAddresses;
+import io.mailraft.events.webhook.EndpointAddresses;
 import io.mailraft.queue.control.Assignments;
 import io.mailraft.queue.control.ClusterState;
 import io.mailraft.queue.control.NodeRecord;

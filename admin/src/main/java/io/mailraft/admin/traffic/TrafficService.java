@@ -21,7 +21,7 @@ import io.mailraft.api.admin.TraceLine;
 import io.mailraft.api.admin.TraceRequest;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.delivery.engine.DeliveryEngine;
-import io.mailraft.feedback.webhook.WebhookControl;
+import io.mailraft.events.webhook.WebhookControl;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;

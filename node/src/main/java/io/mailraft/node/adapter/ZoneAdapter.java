@@ -15,7 +15,7 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.ConnectionBudget;
 import io.mailraft.delivery.engine.DeliveryEngine;
-import io.mailraft.feedback.log.DeliveryLog;
+import io.mailraft.events.log.DeliveryLog;
 import io.mailraft.ingress.submission.RefusedSubmissions;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.policy.poison.DeliveryWork;

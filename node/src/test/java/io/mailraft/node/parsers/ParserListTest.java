@@ -35,6 +35,7 @@ class ParserListTest {
           "ingress",
           "http",
           "feedback",
+          "events",
           "admin",
           "node");
   private static final Pattern NAME = Pattern.compile("(Parser|Decoder|Scanner)$");

@@ -11,6 +11,7 @@ import io.mailraft.api.suppression.InvalidFileException;
 import io.mailraft.api.suppression.SuppressionFileReader;
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.ListNames;
+import io.mailraft.queue.model.SuppressionEntry;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Instant;

@@ -4,6 +4,7 @@ import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.suppression.SuppressionFileReader;
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.ListNames;
+import io.mailraft.queue.model.SuppressedAddress;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -9,6 +9,8 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.policy.suppression.SuppressionList.Author;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.SuppressedAddress;
+import io.mailraft.queue.model.SuppressionEntry;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.task.PeriodicTasks;

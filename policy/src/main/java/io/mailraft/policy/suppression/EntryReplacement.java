@@ -2,6 +2,7 @@ package io.mailraft.policy.suppression;
 
 import io.mailraft.api.admin.StoredSuppression;
 import io.mailraft.api.admin.Suppression;
+import io.mailraft.queue.model.SuppressionEntry;
 
 /**
  * Result of adding an entry that exists already. A complaint or an unsubscription never loses its

@@ -4,6 +4,7 @@ import io.mailraft.api.admin.Suppression;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.delivery.Claim;
 import io.mailraft.queue.model.MessageOwner;
+import io.mailraft.queue.model.SuppressionEntry;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.security.auth.Authenticator;
 

@@ -15,6 +15,8 @@ import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.control.Namespace.Row;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.model.QueueException.Reason;
+import io.mailraft.queue.model.SuppressedAddress;
+import io.mailraft.queue.model.SuppressionEntry;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.text.AsciiCase;

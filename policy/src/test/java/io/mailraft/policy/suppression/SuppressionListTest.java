@@ -17,6 +17,7 @@ import io.mailraft.policy.suppression.SuppressionList.Author;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.SuppressionEntry;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.testkit.cluster.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -140,7 +140,7 @@ public enum SeededBug {
       Edit.atStart("excludedAddresses", Code::returnEmptySet)),
   /** Webhooks miss some events. */
   SKIP_EVENTS(
-      "io.mailraft.feedback.webhook.EventSelector", Edit.atStart("matches", Code::dropSome)),
+      "io.mailraft.events.webhook.EventSelector", Edit.atStart("matches", Code::dropSome)),
   /** No sender is notified. */
   NO_NOTIFICATION(
       "io.mailraft.queue.shard.NotificationTable",

@@ -3,6 +3,7 @@ package io.mailraft.ingress.http.mailgun;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.mailraft.events.format.MailgunEvents;
 import io.mailraft.http.server.ApiError;
 import io.mailraft.http.server.ApiException;
 import io.mailraft.ingress.compose.MessageDraft;

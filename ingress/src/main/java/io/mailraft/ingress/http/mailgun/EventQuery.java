@@ -6,6 +6,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.mailraft.config.address.MailAddress;
 import io.mailraft.config.value.Dates;
+import io.mailraft.events.format.MailgunEvents;
 import io.mailraft.ingress.http.v1.QueryParameters;
 import io.mailraft.mail.InputException;
 import io.mailraft.queue.model.MessageEvent;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.net.UrlEscapers;
 import com.linecorp.armeria.common.HttpStatus;
+import io.mailraft.events.format.MailgunEvents;
 import io.mailraft.http.server.ApiException;
 import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;

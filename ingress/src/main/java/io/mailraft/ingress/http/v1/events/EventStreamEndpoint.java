@@ -2,6 +2,7 @@ package io.mailraft.ingress.http.v1.events;
 
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.api.EventNames;
+import io.mailraft.events.format.EventJson;
 import io.mailraft.http.server.BlockingCalls;
 import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;

@@ -3,6 +3,7 @@ package io.mailraft.ingress.http.v1.events;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.node.AccessRight;
+import io.mailraft.events.format.EventJson;
 import io.mailraft.http.server.BlockingCalls;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;

@@ -6,6 +6,7 @@ import com.google.common.collect.Multiset;
 import com.linecorp.armeria.common.HttpStatus;
 import io.mailraft.api.log.Envelope;
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.events.format.EventJson;
 import io.mailraft.http.server.ApiException;
 import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;

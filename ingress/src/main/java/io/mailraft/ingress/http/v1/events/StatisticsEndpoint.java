@@ -10,6 +10,7 @@ import io.mailraft.api.admin.GetStatisticsResponse;
 import io.mailraft.api.admin.StatisticsRow;
 import io.mailraft.api.admin.StatisticsStep;
 import io.mailraft.api.csv.StatisticsCsv;
+import io.mailraft.events.format.EventJson;
 import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;

@@ -7,6 +7,7 @@ import com.linecorp.armeria.server.Server;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.config.ConfigLoader;
+import io.mailraft.events.format.EventJson;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.http.server.BlockingCalls;
