@@ -73,10 +73,6 @@
       <artifactId>mailraft-ingress</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-feedback</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
     </dependency>

@@ -28,9 +28,9 @@ import io.mailraft.admin.traffic.TrafficService;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.delivery.engine.DeliveryEngine;
+import io.mailraft.events.EventsModule;
 import io.mailraft.events.log.DeliveryLog;
 import io.mailraft.events.webhook.WebhookControl;
-import io.mailraft.feedback.FeedbackModule;
 import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.ingress.http.SingleSignOnCalls;
@@ -89,7 +89,7 @@ public final class AdminModule {
       NodeContext context,
       SecurityModule security,
       PolicyModule policy,
-      FeedbackModule feedback,
+      EventsModule events,
       DeliveryEngine delivery,
       DeliveryProbes probes,
       String version,
@@ -98,8 +98,8 @@ public final class AdminModule {
     this.queue = context.queue();
     this.security = security;
     this.policy = policy;
-    this.webhooks = feedback.webhookControl();
-    this.deliveryLog = feedback.deliveryLog();
+    this.webhooks = events.webhookControl();
+    this.deliveryLog = events.deliveryLog();
     this.delivery = delivery;
     this.version = version;
     this.optionNotice = optionNotice;

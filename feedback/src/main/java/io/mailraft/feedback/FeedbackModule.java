@@ -9,11 +9,6 @@ import io.mailraft.config.node.SmtpConfig;
 import io.mailraft.config.rewriting.SrsSettings;
 import io.mailraft.delivery.dkim.SignatureVerifier;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.events.log.DeliveryLog;
-import io.mailraft.events.webhook.AccountWebhooks;
-import io.mailraft.events.webhook.WebhookClient;
-import io.mailraft.events.webhook.WebhookControl;
-import io.mailraft.events.webhook.WebhookSenders;
 import io.mailraft.feedback.notification.DomainRights;
 import io.mailraft.feedback.notification.NotificationSender;
 import io.mailraft.feedback.quota.QuotaMonitor;
@@ -30,7 +25,6 @@ import io.mailraft.feedback.unsubscribe.UnsubscribeService;
 import io.mailraft.feedback.unsubscribe.UnsubscriptionRecorder;
 import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.IngressModule;
-import io.mailraft.ingress.http.v1.AccountWebhookEndpoints;
 import io.mailraft.ingress.submission.ZoneChooser;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
@@ -46,21 +40,16 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /** Creates, starts and stops the parts of a node that report the results of mail to its senders. */
-public final class FeedbackModule implements AutoCloseable {
+public final class FeedbackModule {
   private final NodeContext context;
   private final DomainStore domains;
   private final Predicate<Envelope> isSenderGone;
   private final SignedReturnPaths returnPaths;
   private final SrsSenders forwardedSenders;
-  private final AccountWebhooks accountWebhooks;
-  private final WebhookSenders webhooks;
-  private final WebhookControl webhookControl;
   private final QuotaMonitor quotaMonitor;
-  private final DeliveryLog deliveryLog;
   private final ZoneChooser sharedZones;
   private final NotificationSender notifications;
   private final ReportRecorder reports;
@@ -92,30 +81,7 @@ public final class FeedbackModule implements AutoCloseable {
     this.forwardedSenders = policy.forwardedSenders();
     QueueFeedback queue = context.queue();
     InstantSource clock = context.clock();
-    this.accountWebhooks =
-        new AccountWebhooks(
-            queue.entries(),
-            security.secrets(),
-            policy.access().accounts(),
-            () -> queue.settings().orElse(ClusterDocumentSettings.NONE).selfService(),
-            clock);
-    policy.access().accounts().register(accountWebhooks);
-    WebhookClient client =
-        new WebhookClient(
-            dns,
-            context.config().delivery().refusedNetworks(),
-            accountWebhooks::secretsOf,
-            context.httpClients().authorities(),
-            clock);
-    this.webhooks = new WebhookSenders(queue, accountWebhooks, client, clock, context.metrics());
-    this.webhookControl = new WebhookControl(queue, accountWebhooks, client, clock);
     this.quotaMonitor = new QuotaMonitor(queue, clock);
-    this.deliveryLog =
-        new DeliveryLog(
-            queue,
-            security.secrets(),
-            context.config().node().dataDir().resolve("delivery-log"),
-            clock);
     Authenticator accounts = policy.access().authenticator();
     // Notifications and forwarded reports stay out of the zones of other accounts.
     this.sharedZones =
@@ -211,20 +177,9 @@ public final class FeedbackModule implements AutoCloseable {
                 TrustedReporters.NONE));
   }
 
-  /** Registers the HTTP calls for complaints and for the webhooks of accounts with a server. */
+  /** Registers the HTTP call for complaints with a server. */
   public void register(ServerBuilder server, HttpApi api) {
     ComplaintEndpoint.register(server, api.shared(), reports);
-    AccountWebhookEndpoints.register(server, api.selfService(), accountWebhooks, webhookControl);
-  }
-
-  /** Reads the webhooks of accounts. Call after the node has joined, and before it accepts mail. */
-  public void readWebhooks() {
-    accountWebhooks.start();
-  }
-
-  /** Returns the header fields that the webhooks of an account ask for. Does not block. */
-  public Set<String> webhookFields(String accountId) {
-    return accountWebhooks.headerFields(accountId);
   }
 
   /** Returns the part of the path of claims that adds the fields for one-click unsubscribe. */
@@ -235,16 +190,6 @@ public final class FeedbackModule implements AutoCloseable {
   /** Returns the service of the listener for unsubscriptions. */
   public UnsubscribeService unsubscribeService() {
     return unsubscribeService;
-  }
-
-  /** Returns the delivery log. */
-  public DeliveryLog deliveryLog() {
-    return deliveryLog;
-  }
-
-  /** Returns the commands of operators for webhooks. */
-  public WebhookControl webhookControl() {
-    return webhookControl;
   }
 
   /**
@@ -258,27 +203,15 @@ public final class FeedbackModule implements AutoCloseable {
     unsubscribeLinks.start(context.tasks());
   }
 
-  /**
-   * Starts webhooks, the delivery log, events about quotas, and notifications. The node must have
-   * joined.
-   */
+  /** Starts events about quotas, and notifications. The node must have joined. */
   public void start() {
-    webhooks.start(context.tasks());
     quotaMonitor.start();
-    deliveryLog.start(context.tasks());
     notifications.start(context.tasks());
   }
 
   /** Begins to stop all parts. Does not wait. */
   public void stop() {
     notifications.close();
-    webhooks.stop();
     quotaMonitor.close();
-  }
-
-  /** Waits for the requests of webhooks; see {@link WebhookSenders#close}. */
-  @Override
-  public void close() {
-    webhooks.close();
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Results of deliveries for senders: notifications, webhooks, and reports that arrive by mail.
+ * Results of deliveries for senders: notifications, reports by mail, and unsubscriptions.
  *
  * <p>{@link io.mailraft.feedback.FeedbackModule} creates and starts the parts of this module.
  */

@@ -3,6 +3,7 @@ package io.mailraft.ingress;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.events.EventsModule;
 import io.mailraft.http.server.BlockingCalls;
 import io.mailraft.ingress.http.mailgun.MailgunApi;
 import io.mailraft.ingress.http.resend.ResendApi;
@@ -14,6 +15,7 @@ import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.http.v1.AccountEndpoint;
+import io.mailraft.ingress.http.v1.AccountWebhookEndpoints;
 import io.mailraft.ingress.http.v1.KeyEndpoints;
 import io.mailraft.ingress.http.v1.SelfService;
 import io.mailraft.ingress.http.v1.V1Api;
@@ -110,6 +112,12 @@ public final class HttpApi implements AutoCloseable {
   /** Returns the common parts of the calls with which accounts manage their keys and webhooks. */
   public SelfService selfService() {
     return selfService;
+  }
+
+  /** Registers the calls for the webhooks of accounts with a server. */
+  public void registerWebhooks(ServerBuilder server, EventsModule events) {
+    AccountWebhookEndpoints.register(
+        server, selfService, events.accountWebhooks(), events.webhookControl());
   }
 
   /** Returns what the calls of other modules share with these calls. */

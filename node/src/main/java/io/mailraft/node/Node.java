@@ -36,6 +36,7 @@ import io.mailraft.delivery.engine.OverloadDetector;
 import io.mailraft.delivery.engine.QueueConnection;
 import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.reply.ShippedRules;
+import io.mailraft.events.EventsModule;
 import io.mailraft.feedback.FeedbackModule;
 import io.mailraft.feedback.report.EnvelopeSenders;
 import io.mailraft.feedback.report.SignedReturnPaths;
@@ -141,6 +142,7 @@ public final class Node implements AutoCloseable {
   private final DeliveryEngine delivery;
   private final NextHopAdapter nextHops;
   private final Consumer<List<Claim>> claimPath;
+  private final EventsModule events;
   private final FeedbackModule feedback;
   private final AdminModule admin;
   private final IngressModule ingress;
@@ -232,12 +234,22 @@ public final class Node implements AutoCloseable {
     queue.health().faults().watch(FaultCause.PROXY_FAILED, delivery::proxyFault);
     queue.health().faults().reportFullZones(delivery::fullZones);
     queue.health().faults().reportZonesWithoutSource(() -> delivery.zonesWithoutSource().keySet());
+    this.events =
+        new EventsModule(
+            context.config(),
+            queue,
+            security.secrets(),
+            policy.access().accounts(),
+            delivery.dns(),
+            context.httpClients(),
+            context.clock(),
+            context.metrics());
     this.feedback =
         new FeedbackModule(context, security, policy, returnPaths, signingKeys, delivery.dns());
     this.claimPath = policy.createClaimPath(delivery, feedback.unsubscribeLinks()::addTo);
     this.admin =
         new AdminModule(
-            context, security, policy, feedback, delivery, probes, Version.text(), sinkNotice());
+            context, security, policy, events, delivery, probes, Version.text(), sinkNotice());
 
     this.acmeListener =
         new AcmeListener(
@@ -256,7 +268,7 @@ public final class Node implements AutoCloseable {
     this.rules =
         new ClusterSubmissionRules(
             queue,
-            feedback::webhookFields,
+            events.accountWebhooks()::headerFields,
             admin::onSenderDomain,
             clusterLog.acceptance()::onRefused);
     this.ingress =
@@ -379,7 +391,7 @@ public final class Node implements AutoCloseable {
             queue,
             delivery,
             work,
-            feedback.deliveryLog(),
+            events.deliveryLog(),
             ingress.refusedSubmissions(),
             checks,
             nextHops,
@@ -430,10 +442,11 @@ public final class Node implements AutoCloseable {
                     accessTokens.check(
                         document.zones().values(), queue.entries().leading(), findings)));
     feedback.startKeys();
-    feedback.readWebhooks();
+    events.accountWebhooks().start();
     ingress.start(tasks);
     admin.start();
     receiverMetrics.start(background, queue);
+    events.start(background);
     feedback.start();
     // Scripts request /readyz directly after the ready line. The wait has a limit, because a
     // node that copies the whole queue can need much longer.
@@ -453,6 +466,7 @@ public final class Node implements AutoCloseable {
         server -> {
           admin.register(server, ingress.api(), services);
           feedback.register(server, ingress.api());
+          ingress.api().registerWebhooks(server, events);
         };
     HttpServers servers =
         new HttpServers(
@@ -628,6 +642,7 @@ public final class Node implements AutoCloseable {
     shedder.close();
     work.close();
     feedback.stop();
+    events.stop();
     background.stop();
     ingress.api().endStreams();
     CompletableFuture<?> acmeClosed = acmeListener.closeAsync();
@@ -643,7 +658,7 @@ public final class Node implements AutoCloseable {
         LOG.warn("unreported outcomes stay in the journal count={}", queue.unconfirmedOutcomes());
       }
       background.close();
-      feedback.close();
+      events.close();
       queue.handOverLeadership(LEADERSHIP_GRACE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
