@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.config.zone.ZoneRouting;
 import io.mailraft.mail.header.HeaderSectionFilter;
 import java.net.InetAddress;
@@ -76,7 +77,7 @@ public class RouterBenchmark {
                   Cidr.parse("10." + zone / 250 + "." + zone % 250 + ".0/24"),
                   Cidr.parse("10.200." + zone / 250 + "." + zone % 250),
                   Cidr.parse("2001:db8:" + Integer.toHexString(zone) + "::/48")));
-      zones.put(name, new ZoneConfig(name, 50, Optional.empty(), 25, routing));
+      zones.put(name, new ZoneConfig(name, 50, Optional.empty(), 25, routing, ZonePool.NONE, Optional.empty()));
     }
     return zones;
   }

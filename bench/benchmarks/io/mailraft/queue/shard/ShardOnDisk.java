@@ -15,6 +15,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.replication.store.AppliedPosition;
 import io.mailraft.replication.store.Batch;
@@ -61,8 +62,7 @@ final class ShardOnDisk implements AutoCloseable {
     store = RocksStore.open(directory.resolve("db"), ShardKeys.ALL, memory);
     stateMachine.load(store);
     scheduler =
-        new ClaimScheduler(
-            store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+        new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
     body = ByteString.copyFrom(new byte[bodyBytes]);
     this.domains = domains;
     this.accounts = accounts;

@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -194,7 +195,8 @@ class SelectionOperationsTest {
   /** Applies an operation to one delivery. Returns the name of the result. */
   private static String apply(Operation operation, String zone, MessageId id, int seq)
       throws Exception {
-    OperationRequest request = new OperationRequest(operation, "a test", zone, "", false);
+    OperationRequest request =
+        new OperationRequest(operation, "a test", zone, "", false, Optional.empty());
     return queue.operations().apply(request, id, seq).getFirst().result().name();
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.value.Cidr;
 import io.mailraft.config.value.DomainPattern;
 import io.mailraft.config.zone.ZoneConfig;
+import io.mailraft.config.zone.ZonePool;
 import io.mailraft.config.zone.ZoneRouting;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
@@ -129,7 +130,9 @@ final class RouterFuzzTest {
       }
       ZoneRouting routing =
           new ZoneRouting(headers, List.of(), senders, List.of(), recipients, origins);
-      zones.put(name, new ZoneConfig(name, 1, Optional.empty(), 25, routing));
+      zones.put(
+          name,
+          new ZoneConfig(name, 1, Optional.empty(), 25, routing, ZonePool.NONE, Optional.empty()));
     }
     return zones;
   }

@@ -50,31 +50,7 @@ public record ZoneConfig(
     return hosts.isEmpty() ? Optional.empty() : Optional.of(hosts.getFirst());
   }
 
-  /** Creates a zone with the default security. */
-  public ZoneConfig(
-      String name,
-      int connections,
-      Optional<String> host,
-      int port,
-      ZoneRouting routing,
-      ZonePool pool,
-      Optional<Rate> rate,
-      ReceiverTable receivers) {
-    this(
-        name,
-        connections,
-        host.stream().toList(),
-        port,
-        routing,
-        pool,
-        rate,
-        receivers,
-        ZoneSecurity.DEFAULT,
-        ZoneIdentity.DEFAULT,
-        OptionalInt.empty());
-  }
-
-  /** Creates a zone without settings for receivers. */
+  /** Creates a zone with the default security, and without settings for receivers. */
   public ZoneConfig(
       String name,
       int connections,
@@ -83,12 +59,23 @@ public record ZoneConfig(
       ZoneRouting routing,
       ZonePool pool,
       Optional<Rate> rate) {
-    this(name, connections, host, port, routing, pool, rate, ReceiverTable.NONE);
+    this(
+        name,
+        connections,
+        host.stream().toList(),
+        port,
+        routing,
+        pool,
+        rate,
+        ReceiverTable.NONE,
+        ZoneSecurity.DEFAULT,
+        ZoneIdentity.DEFAULT,
+        OptionalInt.empty());
   }
 
   /** Creates a zone without routing rules, pool and rate. */
   public ZoneConfig(String name, int connections, Optional<String> host, int port) {
-    this(name, connections, host, port, ZoneRouting.NONE);
+    this(name, connections, host, port, ZoneRouting.NONE, ZonePool.NONE, Optional.empty());
   }
 
   /** Returns this zone with a fixed next hop, and without a pool, TLS, login and receivers. */
@@ -106,11 +93,5 @@ public record ZoneConfig(
         ZoneSecurity.DEFAULT,
         identity,
         dailyLimit);
-  }
-
-  /** Creates a zone without a pool and a rate. */
-  public ZoneConfig(
-      String name, int connections, Optional<String> host, int port, ZoneRouting routing) {
-    this(name, connections, host, port, routing, ZonePool.NONE, Optional.empty());
   }
 }

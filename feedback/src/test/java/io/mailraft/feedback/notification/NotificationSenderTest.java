@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -136,7 +137,8 @@ class NotificationSenderTest {
       queue
           .operations(OwnerFilter.ALL)
           .apply(
-              new OperationRequest(Operation.CANCEL, "cancelled by the test", "", "", true),
+              new OperationRequest(
+                  Operation.CANCEL, "cancelled by the test", "", "", true, Optional.empty()),
               upload.id(),
               0,
               _ -> {});

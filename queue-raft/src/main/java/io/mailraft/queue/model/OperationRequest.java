@@ -61,12 +61,6 @@ public record OperationRequest(
     }
   }
 
-  /** Creates the request for an operation other than {@code PRIORITIZE}. */
-  public OperationRequest(
-      Operation operation, String reason, String zone, String text, boolean notifies) {
-    this(operation, reason, zone, text, notifies, Optional.empty());
-  }
-
   /**
    * Returns the priority in a field of the admin API; empty if the field is.
    *
@@ -78,7 +72,7 @@ public record OperationRequest(
 
   /** Creates the request for an operation without parameters. */
   public OperationRequest(Operation operation, String reason) {
-    this(operation, reason, "", "", false);
+    this(operation, reason, "", "", false, Optional.empty());
   }
 
   /**

@@ -102,22 +102,6 @@ final class ClaimScheduler implements ShardEvents {
   private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
 
   /**
-   * @param self number of this node, which is preferred among equal nodes because its replica
-   *     already has the rows
-   * @param owners returns the node that owns a source
-   * @param suspended returns the suspended domains and accounts
-   * @param wake called when planning may find work; must not block
-   */
-  ClaimScheduler(
-      ReadView view,
-      int self,
-      Function<String, OptionalInt> owners,
-      Supplier<SuspendedTargets> suspended,
-      Runnable wake) {
-    this(view, self, owners, suspended, () -> LaneCursors.BYTES_MAX, _ -> 1, wake);
-  }
-
-  /**
    * @param cursorBytesMax returns the memory for the cursors of lanes
    * @param weights returns the weight of the tenant of a flow; must not block
    */

@@ -15,6 +15,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.replication.store.AppliedPosition;
@@ -37,8 +38,7 @@ class ClaimCostTest {
     private final CountingView counting = new CountingView(store);
     private final ShardStateMachine stateMachine = new ShardStateMachine(0);
     private final ClaimScheduler scheduler =
-        new ClaimScheduler(
-            counting, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+        new ClaimScheduler(counting, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
     private long index;
 
     Leader(int depth) {

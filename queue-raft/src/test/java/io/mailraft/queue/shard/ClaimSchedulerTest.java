@@ -19,6 +19,7 @@ import io.mailraft.queue.control.Assignments.NodeWeight;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.ShardKeys;
 import io.mailraft.replication.store.AppliedPosition;
 import io.mailraft.replication.store.Batch;
@@ -47,8 +48,7 @@ class ClaimSchedulerTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(
-          store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+      new ClaimScheduler(store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
   private final List<DeliveryRef> received = new ArrayList<>();
   private final ClaimSession session =
       new ClaimSession() {
@@ -307,8 +307,7 @@ class ClaimSchedulerTest {
   void i9_a_new_leader_finds_deliveries_that_were_queued_before() {
     MessageId first = store("a.example");
     ClaimScheduler next =
-        new ClaimScheduler(
-            store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+        new ClaimScheduler(store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1), List.of(), session);
     assertThat(ids(next.plan().getFirst().getDeliveriesList())).containsExactly(first);
@@ -356,12 +355,7 @@ class ClaimSchedulerTest {
           }
         };
     ClaimScheduler next =
-        new ClaimScheduler(
-            new Interrupted(store, meanwhile),
-            NODE,
-            source -> OptionalInt.empty(),
-            () -> SuspendedTargets.NONE,
-            () -> {});
+        new ClaimScheduler(new Interrupted(store, meanwhile), NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1_000), List.of(), session);
     meanwhile.run();

@@ -19,6 +19,7 @@ import io.mailraft.harness.Tier;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
@@ -42,8 +43,7 @@ final class LimitedLanesTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(
-          store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+      new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
   private final Map<Integer, List<DeliveryRef>> held = new TreeMap<>();
   private long index;
   private long nextStem = 1;

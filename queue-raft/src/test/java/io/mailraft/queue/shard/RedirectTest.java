@@ -24,6 +24,7 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -74,12 +75,7 @@ class RedirectTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(
-          store,
-          ONE,
-          source -> source.equals(SOURCE) ? OptionalInt.of(TWO) : OptionalInt.empty(),
-          () -> SuspendedTargets.NONE,
-          () -> {});
+      new ClaimScheduler(store, ONE, source -> source.equals(SOURCE) ? OptionalInt.of(TWO) : OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
   private long index;
   private long stem = 1;
 

@@ -242,7 +242,10 @@ class QueueBrowserTest {
       for (String zone : List.of("other", ZONE)) {
         assertThat(
                 operations.apply(
-                    new OperationRequest(Operation.MOVE, "moved", zone, "", false), id, 0))
+                    new OperationRequest(
+                        Operation.MOVE, "moved", zone, "", false, Optional.empty()),
+                    id,
+                    0))
             .extracting(MessageOperations.Changed::result, one -> one.row().delivery().getZone())
             .containsExactly(
                 tuple(Result.DONE, zone), tuple(Result.DONE, zone), tuple(Result.ENDED, ZONE));
@@ -251,7 +254,8 @@ class QueueBrowserTest {
       await("deferral", () -> browser.zone(ZONE).deferred() == 1);
       assertThat(
               operations.apply(
-                  new OperationRequest(Operation.BOUNCE, "bounced", "", "Closed", false),
+                  new OperationRequest(
+                      Operation.BOUNCE, "bounced", "", "Closed", false, Optional.empty()),
                   unwanted,
                   0))
           .extracting(MessageOperations.Changed::result, one -> one.row().delivery().getReply())
