@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.util.SafeCloseable;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -110,10 +111,14 @@ final class LiveEndpoint implements BlockingCalls.Call {
       write(out, "retry: 1000\n\n");
       long start = System.nanoTime();
       long lastWrite = start;
-      while (Account.isCurrent(exchange.context()) && System.nanoTime() - start < STREAM_MAX.toNanos()) {
+      while (Account.isCurrent(exchange.context())
+          && System.nanoTime() - start < STREAM_MAX.toNanos()) {
         for (String call : watched) {
           Shared shared = new Shared(account.name(), account.rights(), call);
-          Event event = exchange.inContext(() -> events.get(shared, this::event));
+          Event event;
+          try (SafeCloseable _ = exchange.context().push()) {
+            event = events.get(shared, this::event);
+          }
           if (!event.digest().equals(sent.put(call, event.digest()))) {
             exchange.hold(event.text().size());
             event.text().writeTo(out);

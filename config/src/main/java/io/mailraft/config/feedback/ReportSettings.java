@@ -1,8 +1,8 @@
 package io.mailraft.config.feedback;
 
 import io.mailraft.config.address.MailAddress;
+import io.mailraft.config.hook.WebhookReader;
 import io.mailraft.config.problem.ConfigProblems;
-import io.mailraft.config.problem.UnknownName;
 import io.mailraft.config.value.DomainName;
 import io.mailraft.config.yaml.YamlSection;
 import io.mailraft.config.zone.ZoneConfig;
@@ -53,7 +53,8 @@ public record ReportSettings(
     YamlSection section = root.section("reports");
     Optional<String> domain = section.value("domain", ReportSettings::domain);
     Optional<String> postmaster = section.value("postmaster", MailAddress::parseSetting);
-    List<String> zones = section.list("zones", List.of(), ZONES_MAX, text -> zone(text, zoneNames));
+    List<String> zones =
+        section.list("zones", List.of(), ZONES_MAX, text -> WebhookReader.zone(text, zoneNames));
     boolean forward = section.flag("forwardToSender", true);
     long maxQueued = section.size("maxQueuedBytes", QUEUED_BYTES_DEFAULT, 1L << 20, 1L << 40);
     TrustedReporters trusted = TrustedReporters.read(section);
@@ -85,15 +86,5 @@ public record ReportSettings(
         .orElseThrow(() ->
             new IllegalArgumentException(
                 ConfigProblems.quoted(text) + " is not a domain, like bounces.example.com"));
-  }
-
-  private static String zone(String text, Set<String> zones) {
-    if (!zones.contains(text)) {
-      throw new IllegalArgumentException(
-          ConfigProblems.quoted(text)
-              + " is not a zone of this document"
-              + UnknownName.hint(text, zones).orElse(""));
-    }
-    return text;
   }
 }

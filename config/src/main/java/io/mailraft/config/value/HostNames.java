@@ -35,6 +35,11 @@ public final class HostNames {
     }
   }
 
+  /** Returns the address of a literal; empty if the text is not an address of this family. */
+  public static Optional<InetAddress> literal(String text, boolean ipv6) {
+    return text.contains(":") == ipv6 ? literal(text) : Optional.empty();
+  }
+
   /**
    * Returns whether the text is a host name: letters, digits, hyphens and dots. A name whose last
    * label is a number is a mistyped address, not a host name.

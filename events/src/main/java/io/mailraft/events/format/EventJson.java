@@ -22,6 +22,7 @@ import io.mailraft.queue.model.MessageOwner;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.model.SuppressedAddress;
 import io.mailraft.runtime.flow.AccountIds;
+import io.mailraft.runtime.json.Json;
 import io.mailraft.runtime.text.TextForm;
 import io.mailraft.runtime.tls.TlsParameters;
 import java.io.IOException;
@@ -72,7 +73,7 @@ public final class EventJson {
     StoredEvent what = event.what();
     Envelope envelope = event.message().envelope();
     json.writeStartObject();
-    text(json, "id", id);
+    Json.writeText(json, "id", id);
     json.writeStringField("type", EventNames.of(what));
     json.writeStringField("time", time(what.getStampMillis()));
     if (event.message().id().equals(MessageId.CLUSTER)) {
@@ -82,17 +83,17 @@ public final class EventJson {
     }
     json.writeStringField("message", event.message().id().toString());
     json.writeStringField("from", envelope.getSender());
-    text(json, "subject", envelope.getSubject());
-    text(json, "account", MessageOwner.of(envelope).map(AccountIds::name).orElse(""));
+    Json.writeText(json, "subject", envelope.getSubject());
+    Json.writeText(json, "account", MessageOwner.of(envelope).map(AccountIds::name).orElse(""));
     json.writeStringField(
         "priority",
         Flows.priority(what.getSeq() == 0 ? envelope.getPriority() : what.getPriority()).text());
-    text(json, "recipient", event.recipient());
+    Json.writeText(json, "recipient", event.recipient());
     if (what.getSeq() == 0) {
       json.writeNumberField("recipients", event.message().recipients());
     }
     if (what.getKind() != EventKind.EVENT_ACCEPTED) {
-      text(json, "messageId", envelope.getMessageId());
+      Json.writeText(json, "messageId", envelope.getMessageId());
     }
     if (BOUNCES.contains(what.getKind())) {
       json.writeBooleanField("permanent", isPermanent(event));
@@ -113,7 +114,7 @@ public final class EventJson {
       if (what.getKind() == EventKind.EVENT_UNSUBSCRIBED) {
         // The mail of one list can also have a link for all lists.
         boolean isForAll = what.getReply().equals(ListNames.LEFT_ALL);
-        text(json, "list", isForAll ? ListNames.ANY : envelope.getUnsubscribeList());
+        Json.writeText(json, "list", isForAll ? ListNames.ANY : envelope.getUnsubscribeList());
       }
     }
     writeClientData(json, envelope);
@@ -157,17 +158,17 @@ public final class EventJson {
 
   private static void writeClusterEvent(JsonGenerator json, AddClusterEvent event)
       throws IOException {
-    text(json, "action", event.getAction());
-    text(json, "zone", event.getZone());
-    text(json, "receiver", event.getReceiver());
-    text(json, "source", event.getSource());
-    text(json, "account", event.getAccount());
-    text(json, "message", event.getMessage());
-    text(json, "recipient", event.getRecipient());
-    text(json, "list", event.getList());
-    text(json, "domain", event.getDomain());
-    text(json, "category", ReplyCategories.name(event.getCategory()));
-    text(json, "reason", event.getText());
+    Json.writeText(json, "action", event.getAction());
+    Json.writeText(json, "zone", event.getZone());
+    Json.writeText(json, "receiver", event.getReceiver());
+    Json.writeText(json, "source", event.getSource());
+    Json.writeText(json, "account", event.getAccount());
+    Json.writeText(json, "message", event.getMessage());
+    Json.writeText(json, "recipient", event.getRecipient());
+    Json.writeText(json, "list", event.getList());
+    Json.writeText(json, "domain", event.getDomain());
+    Json.writeText(json, "category", ReplyCategories.name(event.getCategory()));
+    Json.writeText(json, "reason", event.getText());
     if (event.getUntilMillis() > 0) {
       json.writeStringField("until", time(event.getUntilMillis()));
     }
@@ -175,19 +176,19 @@ public final class EventJson {
 
   private void writeDetails(JsonGenerator json, StoredEvent what) throws IOException {
     if (what.getNumber() == 0) {
-      text(json, "host", what.getHost());
-      text(json, "category", ReplyCategories.name(what.getCategory()));
+      Json.writeText(json, "host", what.getHost());
+      Json.writeText(json, "category", ReplyCategories.name(what.getCategory()));
       boolean byOperator = !what.getOperation().isEmpty();
-      text(json, "reply", byOperator ? what.getReply() : "");
-      text(json, "reason", byOperator ? what.getOperation() : what.getReply());
+      Json.writeText(json, "reply", byOperator ? what.getReply() : "");
+      Json.writeText(json, "reason", byOperator ? what.getOperation() : what.getReply());
     } else {
       json.writeNumberField("attempt", what.getNumber());
-      text(json, "node", node(what.getNode()));
-      text(json, "source", what.getSource());
-      text(json, "host", what.getHost());
-      text(json, "receiver", what.getReceiver());
-      text(json, "reply", what.getReply());
-      text(json, "category", ReplyCategories.name(what.getCategory()));
+      Json.writeText(json, "node", node(what.getNode()));
+      Json.writeText(json, "source", what.getSource());
+      Json.writeText(json, "host", what.getHost());
+      Json.writeText(json, "receiver", what.getReceiver());
+      Json.writeText(json, "reply", what.getReply());
+      Json.writeText(json, "category", ReplyCategories.name(what.getCategory()));
       if (what.hasAttempt()) {
         attempt(json, what.getAttempt());
       }
@@ -195,7 +196,7 @@ public final class EventJson {
     if (what.getNextMillis() > 0) {
       json.writeStringField("next", time(what.getNextMillis()));
     }
-    text(json, "nextZone", what.getNextZone());
+    Json.writeText(json, "nextZone", what.getNextZone());
     if (what.getCut()) {
       json.writeBooleanField("cut", true);
     }
@@ -206,11 +207,11 @@ public final class EventJson {
       json.writeObjectFieldStart("tls");
       json.writeStringField("version", attempt.getTlsVersion());
       json.writeStringField("cipher", attempt.getTlsCipher());
-      text(json, "verifiedName", attempt.getTlsName());
+      Json.writeText(json, "verifiedName", attempt.getTlsName());
       json.writeEndObject();
     }
-    text(json, "tlsPolicy", attempt.getTlsPolicy());
-    text(json, "signature", attempt.getSignature());
+    Json.writeText(json, "tlsPolicy", attempt.getTlsPolicy());
+    Json.writeText(json, "signature", attempt.getSignature());
     json.writeBooleanField("reused", attempt.getReused());
     json.writeObjectFieldStart("millis");
     if (!attempt.getReused()) {
@@ -240,12 +241,12 @@ public final class EventJson {
 
   /** Writes how the message was submitted: node, listener and client. */
   public static void writeSubmission(JsonGenerator json, Envelope envelope) throws IOException {
-    text(json, "node", envelope.getNode());
-    text(json, "listener", envelope.getListener());
-    text(json, "origin", envelope.getOrigin());
-    text(json, "helo", envelope.getHelo());
-    text(json, "protocol", envelope.getProtocol());
-    text(json, "user", MessageOwner.userName(envelope));
+    Json.writeText(json, "node", envelope.getNode());
+    Json.writeText(json, "listener", envelope.getListener());
+    Json.writeText(json, "origin", envelope.getOrigin());
+    Json.writeText(json, "helo", envelope.getHelo());
+    Json.writeText(json, "protocol", envelope.getProtocol());
+    Json.writeText(json, "user", MessageOwner.userName(envelope));
     Optional<TlsParameters> tls = TlsParameters.of(envelope.getTls());
     if (tls.isPresent()) {
       json.writeObjectFieldStart("tls");
@@ -253,7 +254,7 @@ public final class EventJson {
       json.writeStringField("cipher", tls.get().cipher());
       json.writeEndObject();
     }
-    text(json, "messageId", envelope.getMessageId());
+    Json.writeText(json, "messageId", envelope.getMessageId());
     if (envelope.getSendAtMillis() > 0) {
       json.writeStringField("sendAt", time(envelope.getSendAtMillis()));
     }
@@ -296,12 +297,6 @@ public final class EventJson {
     // The metadata was validated as JSON when the message was accepted.
     json.writeRawValue(
         Optional.of(envelope.getMetadata()).filter(text -> !text.isEmpty()).orElse("{}"));
-  }
-
-  public static void text(JsonGenerator json, String name, String text) throws IOException {
-    if (!text.isEmpty()) {
-      json.writeStringField(name, text);
-    }
   }
 
   /** Returns a time in the format of the API. */

@@ -14,7 +14,6 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
-import com.linecorp.armeria.common.util.SafeCloseable;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.mailraft.api.client.AdminClient;
@@ -39,7 +38,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
 /** HTTP request and its response. Used by the one thread that serves the request. */
@@ -87,13 +85,6 @@ public final class HttpCall {
   /** Completes with the response. */
   CompletableFuture<HttpResponse> answer() {
     return answer;
-  }
-
-  /** Runs a task for which {@code ServiceRequestContext.current()} returns that of this request. */
-  public <T> T inContext(Supplier<T> task) {
-    try (SafeCloseable _ = context.push()) {
-      return task.get();
-    }
   }
 
   /** Adds a header to the response, also to an error, with the reason why it can be outdated. */
@@ -200,7 +191,11 @@ public final class HttpCall {
     }
     RequestBodyStream opened =
         new RequestBodyStream(
-            request, context.eventLoop(), settings.stallTimeout(), settings.bodyTimeout(), keptBodyBytes);
+            request,
+            context.eventLoop(),
+            settings.stallTimeout(),
+            settings.bodyTimeout(),
+            keptBodyBytes);
     body = Optional.of(opened);
     return opened;
   }

@@ -3,7 +3,7 @@ package io.mailraft.ingress.smtp;
 import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
 import io.mailraft.config.value.DomainName;
-import io.mailraft.ingress.smtp.socket.ClientAddresses;
+import io.mailraft.config.value.HostNames;
 import io.mailraft.mail.smtp.Xtext;
 import io.mailraft.security.account.Credentials;
 import java.net.InetAddress;
@@ -103,7 +103,7 @@ record XclientAttributes(
 
   private static Optional<InetAddress> address(String value) {
     boolean tagged = value.regionMatches(true, 0, IPV6_TAG, 0, IPV6_TAG.length());
-    return ClientAddresses.parse(
+    return HostNames.literal(
         tagged ? value.substring(IPV6_TAG.length()) : value, value.indexOf(':') >= 0);
   }
 

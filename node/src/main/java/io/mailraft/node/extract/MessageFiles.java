@@ -125,13 +125,13 @@ final class MessageFiles {
     String sender = recipients.getFirst().form().sender();
     json.writeStartObject();
     json.writeStringField("from", sender);
-    writeText(
+    Json.writeText(
         json, "originalFrom", sender.equals(envelope.getSender()) ? "" : envelope.getSender());
     json.writeStringField(
         "accepted", Instant.ofEpochMilli(envelope.getAcceptedMillis()).toString());
     json.writeStringField("dkim", signature);
-    writeText(json, "ret", envelope.getReturned());
-    writeText(json, "envid", envelope.getEnvelopeId());
+    Json.writeText(json, "ret", envelope.getReturned());
+    Json.writeText(json, "envid", envelope.getEnvelopeId());
     writeTime(json, "deliverBy", envelope.getDeliverByMillis());
     json.writeArrayFieldStart("to");
     for (Prepared prepared : recipients) {
@@ -139,10 +139,10 @@ final class MessageFiles {
       json.writeStartObject();
       json.writeStringField("address", recipient.getAddress());
       json.writeStringField("zone", recipient.getZone());
-      writeText(json, "notify", recipient.getNotify());
-      writeText(json, "orcpt", recipient.getOriginal());
+      Json.writeText(json, "notify", recipient.getNotify());
+      Json.writeText(json, "orcpt", recipient.getOriginal());
       writeTime(json, "sendAt", recipient.getSendAtMillis());
-      writeText(
+      Json.writeText(
           json,
           "reason",
           Stream.concat(failure.stream(), prepared.obstacles().stream())
@@ -154,13 +154,7 @@ final class MessageFiles {
     json.writeEndObject();
   }
 
-  private static void writeText(JsonGenerator json, String name, String text) throws IOException {
-    if (!text.isEmpty()) {
-      json.writeStringField(name, text);
-    }
-  }
-
   private static void writeTime(JsonGenerator json, String name, long millis) throws IOException {
-    writeText(json, name, millis == 0 ? "" : Instant.ofEpochMilli(millis).toString());
+    Json.writeText(json, name, millis == 0 ? "" : Instant.ofEpochMilli(millis).toString());
   }
 }

@@ -208,7 +208,7 @@ final class ForeignParsers {
     return List.of(
         ofBytes("smtp-commands", SmtpParsers::session)
             .covers(
-                "CommandReader CommandLine MailParameters RcptParameters XclientAttributes ClientAddresses Xtext")
+                "CommandReader CommandLine MailParameters RcptParameters XclientAttributes HostNames Xtext")
             .upTo(2_000)
             .example(DATA + "Subject: a\r\n\r\nb\r\n.\r\nQUIT\r\n")
             .special(

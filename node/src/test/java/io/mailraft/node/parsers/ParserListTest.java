@@ -47,7 +47,7 @@ class ParserListTest {
   private static final Map<String, String> TRUSTED =
       Map.of(
           "files of the operator",
-          "ConfigLoader HostNames UserEntry PasswordHash ClientCertificate YamlPatch",
+          "ConfigLoader UserEntry PasswordHash ClientCertificate YamlPatch",
           "resources of the program",
           "Phrase ReplyRules AdminOpenApi",
           "rows that nodes have stored",

@@ -22,6 +22,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -115,6 +117,11 @@ public final class TimelineReader {
 
     /** A single message, which may be unknown. */
     record Message(MessageId id) implements Source {}
+
+    /** Returns the index of the longest word, because long words are rare. */
+    static Source ofSubject(List<String> words) {
+      return new SubjectWord(Collections.max(words, Comparator.comparingInt(String::length)));
+    }
   }
 
   /** Announces reads of messages, as {@link ReadView#prefetch}. */

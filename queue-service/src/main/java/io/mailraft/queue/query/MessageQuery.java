@@ -12,8 +12,6 @@ import io.mailraft.queue.model.RestoreHold;
 import io.mailraft.queue.shard.TimelineReader;
 import io.mailraft.queue.shard.TimelineReader.Source;
 import io.mailraft.queue.shard.row.SubjectWords;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -144,10 +142,7 @@ public record MessageQuery(
       return List.of(new Source.Tag(tag.get()));
     }
     if (!subjectWords.isEmpty()) {
-      // Long words are rare.
-      return List.of(
-          new Source.SubjectWord(
-              Collections.max(subjectWords, Comparator.comparingInt(String::length))));
+      return List.of(Source.ofSubject(subjectWords));
     }
     if (sender.isPresent()) {
       return MailAddress.spellings(sender.get()).stream().<Source>map(Source.Sender::new).toList();

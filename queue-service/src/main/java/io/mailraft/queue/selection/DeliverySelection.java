@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -269,10 +268,7 @@ public final class DeliverySelection {
       return tags.stream().<Source>map(Source.Tag::new).toList();
     }
     if (!subjectWords.isEmpty()) {
-      // Long words are rare.
-      return List.of(
-          new Source.SubjectWord(
-              Collections.max(subjectWords, Comparator.comparingInt(String::length))));
+      return List.of(Source.ofSubject(subjectWords));
     }
     if (isIndexed(senders)) {
       return spellings(senders).<Source>map(Source.Sender::new).toList();

@@ -127,6 +127,13 @@ public final class Json {
     return Mapper.INSTANCE.valueToTree(value);
   }
 
+  /** Writes a field, unless its text is empty. */
+  public static void writeText(JsonGenerator json, String name, String text) throws IOException {
+    if (!text.isEmpty()) {
+      json.writeStringField(name, text);
+    }
+  }
+
   /** Returns a new empty object. */
   public static ObjectNode object() {
     return JsonNodeFactory.instance.objectNode();

@@ -2,6 +2,7 @@ package io.mailraft.ingress.smtp.socket;
 
 import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
+import io.mailraft.config.value.HostNames;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
@@ -89,10 +90,10 @@ public record ProxyHeader(Optional<InetAddress> client) {
         || words.size() != 6
         || !isPort(words.get(4))
         || !isPort(words.get(5))
-        || ClientAddresses.parse(words.get(3), ipv6).isEmpty()) {
+        || HostNames.literal(words.get(3), ipv6).isEmpty()) {
       return Optional.empty();
     }
-    return ClientAddresses.parse(words.get(2), ipv6)
+    return HostNames.literal(words.get(2), ipv6)
         .map(address -> new ProxyHeader(Optional.of(address)));
   }
 

@@ -15,6 +15,8 @@ import io.mailraft.replication.raft.LedgerStateMachine;
 import io.mailraft.replication.raft.RaftHostSettings;
 import io.mailraft.replication.raft.TestCluster;
 import io.mailraft.replication.raft.host.RaftHost;
+import io.mailraft.replication.raft.member.CurrentMembers;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.testkit.FatalErrors;
 import io.mailraft.testkit.PeerCertificate;
 import java.io.ByteArrayInputStream;
@@ -65,6 +67,7 @@ class PeerAuthenticationTest {
     RaftHost host =
         new RaftHost(
             settings,
+            CurrentMembers.of(settings),
             List.of(new GroupSpec("ledger", new LedgerStateMachine())),
             port -> {
               for (ServerServiceDefinition service : port.build().getServices()) {
@@ -73,7 +76,8 @@ class PeerAuthenticationTest {
                 }
               }
               return port;
-            });
+            },
+            new PeriodicTasks());
     host.start();
     host.onBroken(fatalErrors);
     return host;

@@ -27,6 +27,7 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.query.WaitEstimates;
 import io.mailraft.queue.query.WaitEstimates.Estimate;
+import io.mailraft.runtime.json.Json;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -233,7 +234,7 @@ final class MessageEndpoints {
       throws IOException {
     json.writeStringField("id", message.id().toString());
     json.writeStringField("from", message.envelope().getSender());
-    EventJson.text(json, "subject", message.envelope().getSubject());
+    Json.writeText(json, "subject", message.envelope().getSubject());
     json.writeStringField("accepted", EventJson.time(message.envelope().getAcceptedMillis()));
     if (message.endedMillis().isPresent()) {
       json.writeStringField("ended", EventJson.time(message.endedMillis().getAsLong()));
@@ -303,8 +304,8 @@ final class MessageEndpoints {
     json.writeNumberField("attempts", row.getAttempts());
     time(json, "last", row.getLastMillis());
     time(json, "next", row.getNextMillis());
-    EventJson.text(json, "reply", status.reply());
-    EventJson.text(json, "category", status.category());
+    Json.writeText(json, "reply", status.reply());
+    Json.writeText(json, "category", status.category());
   }
 
   private static void time(JsonGenerator json, String name, long millis) throws IOException {
