@@ -1,6 +1,7 @@
 package io.mailraft.system.structure;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -35,8 +37,8 @@ final class ModuleRules {
     }
   }
 
-  /** Library that only one module may import. */
-  private record LibraryOwner(String module, String library, String because) {}
+  /** Library that only some modules may import. */
+  private record LibraryOwner(String library, String because, List<String> modules) {}
 
   /** Limit of classes in a package, so that its directory fits on a screen. */
   static final int CLASSES_PER_PACKAGE_MAX = 30;
@@ -50,10 +52,13 @@ final class ModuleRules {
           "config",
           "router",
           "mail",
+          "http",
+          "replication",
           "queue",
           "delivery",
           "security",
           "policy",
+          "events",
           "ingress",
           "feedback",
           "admin",
@@ -65,16 +70,19 @@ final class ModuleRules {
           new Imports("plugin", ""),
           new Imports("runtime", ""),
           new Imports("config", "runtime.."),
-          new Imports("router", "config.."),
-          new Imports("mail", "plugin.. runtime.. config.. router.."),
-          new Imports("queue", "api.. runtime.. config.."),
+          new Imports("router", "runtime.. config.."),
+          new Imports("mail", "plugin.. runtime.. config.."),
+          new Imports("http", "api.. runtime.. config.. mail.."),
+          new Imports("replication", "api.. runtime.. config.."),
+          new Imports("queue", "api.. runtime.. config.. replication.."),
           new Imports("delivery", "runtime.. config.. mail.."),
           new Imports(
               "security",
               """
-              api.. runtime.. config.. mail.. queue queue.control queue.model queue.operation
-              queue.raft.auth queue.raft.member queue.recovery queue.replica queue.shard.row
-              queue.store delivery delivery.content delivery.dkim delivery.dns delivery.route delivery.tls
+              api.. runtime.. config.. mail.. replication.raft.auth replication.raft.member
+              replication.store queue queue.cluster queue.control queue.model queue.recovery
+              queue.replica queue.shard.row delivery delivery.content delivery.dkim delivery.dns
+              delivery.route delivery.tls
               """),
           new Imports(
               "policy",
@@ -85,52 +93,60 @@ final class ModuleRules {
               security.secrets
               """),
           new Imports(
+              "events",
+              """
+              api.. runtime.. config.. mail.. replication.store queue queue.cluster queue.control
+              queue.model queue.query queue.replica queue.shard queue.shard.row delivery.dns
+              delivery.tls security.account security.secrets
+              """),
+          new Imports(
               "ingress",
               """
-              api.. plugin.. runtime.. config.. router.. mail.. queue queue.control queue.grants
-              queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
-              queue.statistics queue.store queue.submit security.account security.auth policy
-              policy.hook policy.srs policy.suppression
+              api.. plugin.. runtime.. config.. router.. mail.. http.. replication.store queue
+              queue.automation queue.control queue.grants queue.model queue.operation queue.query
+              queue.replica queue.shard queue.shard.row queue.submit security.account security.auth
+              security.secrets policy policy.hook policy.srs policy.suppression events events.format
+              events.webhook
               """),
           new Imports(
               "feedback",
               """
-              api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
-              queue.model queue.operation queue.query queue.replica queue.shard queue.shard.row
-              queue.store queue.submit delivery delivery.dkim delivery.dns delivery.reply delivery.tls security
-              security.account security.auth security.domain security.secrets policy policy.hook policy.srs
-              policy.suppression ingress ingress.http.mailgun ingress.http.server ingress.http.submission
-              ingress.http.v1 ingress.http.v1.events ingress.json ingress.smtp ingress.submission
+              api.. runtime.. config.. router.. mail.. http.. replication.store queue queue.control
+              queue.grants queue.model queue.query queue.replica queue.shard queue.shard.row
+              queue.submit delivery delivery.dkim delivery.dns delivery.reply security
+              security.account security.auth security.domain security.secrets policy policy.hook
+              policy.srs policy.suppression ingress ingress.http.submission ingress.http.v1
+              ingress.smtp ingress.submission
               """),
           new Imports(
               "admin",
               """
-              api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
-              queue.health queue.model queue.operation queue.query queue.raft queue.raft.member
+              api.. runtime.. config.. router.. mail.. http.. replication.raft
+              replication.raft.member replication.store queue queue.automation queue.cluster
+              queue.control queue.grants queue.health queue.model queue.operation queue.query
               queue.recovery queue.replica queue.selection queue.shard queue.shard.row
-              queue.statistics queue.store queue.submit queue.traffic delivery delivery.dkim
-              delivery.dns delivery.engine delivery.reach delivery.reply delivery.route
-              delivery.status delivery.trace security security.account security.acme security.auth security.domain
+              queue.statistics queue.submit queue.traffic delivery delivery.dkim delivery.dns
+              delivery.engine delivery.reach delivery.reply delivery.route delivery.status
+              delivery.trace security security.account security.acme security.auth security.domain
               security.join security.secrets policy policy.hook policy.rewriting policy.script
-              policy.srs policy.suppression ingress ingress.http ingress.http.connection
-              ingress.http.resend
-              ingress.http.server ingress.http.submission ingress.http.v1 ingress.http.v1.events
-              ingress.json ingress.smtp ingress.submission feedback feedback.log feedback.webhook
+              policy.srs policy.suppression events events.format events.log events.webhook ingress
+              ingress.http ingress.http.resend ingress.http.submission ingress.http.v1 ingress.smtp
+              ingress.submission
               """),
           new Imports(
               "node",
               """
-              api.. runtime.. config.. router.. mail.. queue queue.control queue.grants
-              queue.health queue.model queue.operation queue.raft queue.raft.auth queue.raft.host
-              queue.raft.member queue.recovery queue.replica queue.shard queue.shard.claim
-              queue.shard.row queue.statistics queue.store queue.submit delivery delivery.content
-              delivery.dns delivery.engine delivery.outcome delivery.reach delivery.reply
-              delivery.dkim delivery.smtp
-              delivery.route delivery.tls security security.account security.acme security.auth security.domain security.join
-              security.secrets policy policy.hook policy.hook.plugin policy.http policy.poison
-              policy.srs policy.suppression ingress ingress.submission feedback feedback.log feedback.report
-              feedback.unsubscribe admin admin.audit admin.check admin.diagnose admin.document
-              admin.log admin.metrics admin.server admin.watchdog
+              api.. runtime.. config.. router.. mail.. replication.raft replication.raft.auth
+              replication.raft.host replication.raft.member replication.store queue queue.automation
+              queue.cluster queue.control queue.grants queue.health queue.model queue.operation
+              queue.recovery queue.replica queue.shard queue.shard.claim queue.shard.row
+              queue.submit delivery delivery.content delivery.dkim delivery.dns delivery.engine
+              delivery.outcome delivery.reach delivery.reply delivery.route delivery.smtp
+              delivery.tls security security.account security.acme security.auth security.domain
+              security.join security.secrets policy policy.hook policy.hook.plugin policy.http
+              policy.poison policy.srs policy.suppression events events.log events.webhook ingress
+              ingress.submission feedback feedback.report feedback.unsubscribe admin admin.audit
+              admin.diagnose admin.document admin.log admin.metrics admin.server admin.watchdog
               """),
           new Imports("testkit", "api.."),
           new Imports("ops", "api.. runtime.. config.. testkit.."),
@@ -138,11 +154,13 @@ final class ModuleRules {
 
   private static final List<LibraryOwner> LIBRARY_OWNERS =
       List.of(
-          new LibraryOwner("queue", "org.apache.ratis..", "only the queue replicates"),
-          new LibraryOwner("queue.store", "org.rocksdb..", "other code uses the interface Store"),
-          new LibraryOwner("ingress", "org.subethamail..", "only listeners receive SMTP"),
           new LibraryOwner(
-              "config", "org.snakeyaml..", "YAML is parsed in one place, with limits"));
+              "org.apache.ratis..", "only the queue replicates", List.of("replication", "queue")),
+          new LibraryOwner(
+              "org.rocksdb..", "other code uses the interface Store", List.of("replication.store")),
+          new LibraryOwner("org.subethamail..", "only listeners receive SMTP", List.of("ingress")),
+          new LibraryOwner(
+              "org.snakeyaml..", "YAML is parsed in one place, with limits", List.of("config")));
 
   /** Packages of libraries that ops/pom.xml omits for commands. */
   private static final String[] NODE_LIBRARIES = {
@@ -232,17 +250,22 @@ final class ModuleRules {
     return unused;
   }
 
-  /** Returns the rules that keep Raft apart, and that each shared mechanism has one entry. */
+  /** Returns the top-level classes of the queue that other modules use, without the root. */
+  static Set<String> usedQueueClasses(String root, JavaClasses classes) {
+    Predicate<JavaClass> ofQueue =
+        resideInAnyPackage(packages(root, List.of("replication", "queue")));
+    return classes.stream()
+        .filter(ofQueue.negate())
+        .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+        .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+        .filter(ofQueue)
+        .map(type -> type.getName().substring(root.length() + 1).split("\\$", 2)[0])
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the rules that each shared mechanism has one entry. */
   static List<ArchRule> boundaries(String root) {
-    String[] replication = {root + ".queue.raft..", root + ".queue.store.."};
     return List.of(
-        noClasses()
-            .that()
-            .resideInAnyPackage(replication)
-            .should()
-            .dependOnClassesThat(
-                resideInAPackage(root + ".queue..").and(resideOutsideOfPackages(replication)))
-            .because("Raft and the store work without the queue"),
         noClasses()
             .that()
             .resideOutsideOfPackages(root + ".node..", root + ".queue")
@@ -260,7 +283,7 @@ final class ModuleRules {
             .because("HeapShare has all shares of the heap"),
         noClasses()
             .that()
-            .resideInAnyPackage(server(root))
+            .resideInAnyPackage(packages(root, SERVER))
             .and()
             .doNotHaveSimpleName("HttpClients")
             .should()
@@ -270,8 +293,8 @@ final class ModuleRules {
             .because("HttpClients applies node.authorities and the limits of certificates"));
   }
 
-  private static String[] server(String root) {
-    return SERVER.stream().map(module -> root + "." + module + "..").toArray(String[]::new);
+  private static String[] packages(String root, List<String> modules) {
+    return modules.stream().map(module -> root + "." + module + "..").toArray(String[]::new);
   }
 
   /** Returns the rules for imports of libraries. */
@@ -282,7 +305,7 @@ final class ModuleRules {
                 .that()
                 .resideInAPackage(root + "..")
                 .and()
-                .resideOutsideOfPackage(root + "." + library.module() + "..")
+                .resideOutsideOfPackages(packages(root, library.modules()))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage(library.library())
@@ -327,7 +350,7 @@ final class ModuleRules {
             "newSingleThreadScheduledExecutor");
     return noClasses()
         .that()
-        .resideInAnyPackage(server(root))
+        .resideInAnyPackage(packages(root, SERVER))
         .and(
             DescribedPredicate.describe(
                 "are not exempt", type -> !exempt.contains(type.getSimpleName())))

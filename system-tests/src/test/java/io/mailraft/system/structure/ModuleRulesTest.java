@@ -2,6 +2,7 @@ package io.mailraft.system.structure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Resources;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -10,6 +11,9 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.structure.BacktrackingRule.Exemption;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -51,6 +55,14 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void other_modules_use_exactly_the_listed_classes_of_the_queue() throws IOException {
+    URL list = Resources.getResource(ModuleRulesTest.class, "queue-classes.txt");
+    assertThat(ModuleRules.usedQueueClasses(ROOT, PROGRAM))
+        .as("classes of the queue that other modules use, compared with queue-classes.txt")
+        .containsExactlyInAnyOrderElementsOf(Resources.readLines(list, StandardCharsets.UTF_8));
+  }
+
+  @Test
   void no_class_bypasses_a_boundary() {
     assertThat(violations(ModuleRules.boundaries(ROOT), PROGRAM)).isEmpty();
     JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES);
@@ -59,7 +71,7 @@ final class ModuleRulesTest {
   }
 
   @Test
-  void some_libraries_are_used_by_one_module_only() {
+  void some_libraries_are_used_only_by_their_owners() {
     assertThat(violations(ModuleRules.libraries(ROOT), PROGRAM)).isEmpty();
   }
 
