@@ -13,24 +13,8 @@
  * <p>{@code LeadershipPlacement} transfers groups away from nodes that drain or are sick, and
  * balances the shards. {@link io.mailraft.queue.cluster.Drains} drains nodes.
  *
- * <p>Subpackages:
- *
- * <ul>
- *   <li>{@code submit}, {@code claim}, {@code query} and {@code operation}: the queue as listeners,
- *       delivering nodes, readers and operators use it
- *   <li>{@code model}: identifiers, settings and results
- *   <li>{@code replica}: the replicas of this node, and calls to the leaders of their groups
- *   <li>{@code selection}: views of the queue, and operations on many deliveries
- *   <li>{@code recovery}: backups, and repairs of a stopped node
- *   <li>{@code traffic}: counts of the results of deliveries
- *   <li>{@code shard} and {@code control}: the two state machines and the tasks of their leaders
- *   <li>{@code raft}: Raft groups on Apache Ratis
- *   <li>{@code store}: tables in RocksDB
- *   <li>{@code peer}: calls between nodes, over one stream for each pair of nodes
- *   <li>{@code remote}: shards of which this node has no replica
- *   <li>{@code grants}: shares of throttles and quotas
- *   <li>{@code task}: the runner of periodic tasks
- * </ul>
+ * <p>This package and the services below it are the module {@code queue-service}. The state
+ * machines and the way of a message through them are in {@code queue-raft}.
  *
  * <pre>
  * listener -> Upload -> LeaderClient -> (PeerClient) -> Raft group of the leader -> log
@@ -66,11 +50,6 @@
  *
  * {@link io.mailraft.queue.replica.LocalPeer} checks records from other nodes before they enter a
  * log. Except on loopback, the Raft port requires mutual TLS.
- *
- * <h2>Known limits</h2>
- *
- * The members of the cluster are fixed in the configuration. Every node holds a replica of every
- * group.
  */
 @NullMarked
 package io.mailraft.queue;

@@ -6,8 +6,8 @@
  * {@link io.mailraft.http.json.JsonReader} reads a JSON document token by token with Jackson and
  * knows the path of each value, such as {@code attachments[0].content}. Jackson would hold every
  * string in memory. Therefore {@code SpooledStringReader} moves long strings to a file before the
- * parser reads the text. {@link io.mailraft.http.json.JsonStrings} is a string value, in memory
- * or in the file.
+ * parser reads the text. {@link io.mailraft.http.json.JsonStrings} is a string value, in memory or
+ * in the file.
  *
  * <h2>Invariants</h2>
  *

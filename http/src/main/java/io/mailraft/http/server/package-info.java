@@ -3,9 +3,9 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.http.server.BlockingCalls} runs each request on its own virtual thread
- * as an {@link io.mailraft.http.server.HttpCall}. The request body is an {@link
- * java.io.InputStream}; the response is JSON or a stream. Exceptions become error responses here.
+ * {@link io.mailraft.http.server.BlockingCalls} runs each request on its own virtual thread as an
+ * {@link io.mailraft.http.server.HttpCall}. The request body is an {@link java.io.InputStream}; the
+ * response is JSON or a stream. The application maps exceptions to errors.
  *
  * <h2>Invariants</h2>
  *

@@ -25,8 +25,9 @@
  * <h2>Failure</h2>
  *
  * If a replica fails or does not answer, the read is repeated with the next one. If none answers in
- * time, the read fails with {@link io.mailraft.replication.store.ReplicaUnavailableException}. A replica
- * checks the content that it sends, and stops if the content is damaged, as for its own reads.
+ * time, the read fails with {@link io.mailraft.replication.store.ReplicaUnavailableException}. A
+ * replica checks the content that it sends, and stops if the content is damaged, as for its own
+ * reads.
  *
  * <h2>Known limits</h2>
  *

@@ -1,4 +1,6 @@
-/** Changes without an operator: actions for receivers and for accounts, and the steps of warm-ups. */
+/**
+ * Changes without an operator: actions for receivers and for accounts, and the steps of warm-ups.
+ */
 @NullMarked
 package io.mailraft.queue.automation;
 

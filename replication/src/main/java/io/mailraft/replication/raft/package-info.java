@@ -3,12 +3,13 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.replication.raft.host.RaftHost} runs one Ratis server with several groups behind one
- * port. A group applies its log to a {@link io.mailraft.replication.store.Store} with a state machine,
- * the {@link io.mailraft.replication.raft.ReplicatedState}. Other packages use a group through its {@link
- * io.mailraft.replication.raft.RaftGroupHandle}. They see no types of Ratis, except the server builder
- * that adds gRPC services to the port. With a {@link io.mailraft.replication.raft.DecisionBatcher}, the
- * leader of a group answers requests by log entries.
+ * {@link io.mailraft.replication.raft.host.RaftHost} runs one Ratis server with several groups
+ * behind one port. A group applies its log to a {@link io.mailraft.replication.store.Store} with a
+ * state machine, the {@link io.mailraft.replication.raft.ReplicatedState}. Other packages use a
+ * group through its {@link io.mailraft.replication.raft.RaftGroupHandle}. They see no types of
+ * Ratis, except the server builder that adds gRPC services to the port. With a {@link
+ * io.mailraft.replication.raft.DecisionBatcher}, the leader of a group answers requests by log
+ * entries.
  *
  * <h2>Invariants</h2>
  *
@@ -40,19 +41,19 @@
  *
  * A replica stops if it cannot apply an entry, write its log or replace its database. It then fails
  * all waiting futures, takes no more snapshots, keeps its files and calls {@link
- * io.mailraft.replication.raft.host.RaftHost#onBroken}, unless a record of a shard has failed. Ratis is
- * prevented from ending the process itself. If leadership is lost, every proposal fails with {@link
- * io.mailraft.replication.raft.NotLeaderException}; its record may or may not be applied. The next start
- * repairs what a crash left of a snapshot or of a replaced database ({@code GroupStorage}, {@code
- * ReplicaDatabase}). An incomplete entry at the end of a log is removed, and any other damage is
- * rejected ({@code LogVerifier}).
+ * io.mailraft.replication.raft.host.RaftHost#onBroken}, unless a record of a shard has failed.
+ * Ratis is prevented from ending the process itself. If leadership is lost, every proposal fails
+ * with {@link io.mailraft.replication.raft.NotLeaderException}; its record may or may not be
+ * applied. The next start repairs what a crash left of a snapshot or of a replaced database ({@code
+ * GroupStorage}, {@code ReplicaDatabase}). An incomplete entry at the end of a log is removed, and
+ * any other damage is rejected ({@code LogVerifier}).
  *
  * <h2>Security</h2>
  *
  * By default, the port is bound to the node's own address. Nodes authenticate each other by
  * certificates, or by a shared secret if all of them run on one machine ({@link
- * io.mailraft.replication.raft.auth.PeerAuthentication}). The client and admin services of Ratis are
- * rejected on the port, so nobody can append entries or remove groups from outside.
+ * io.mailraft.replication.raft.auth.PeerAuthentication}). The client and admin services of Ratis
+ * are rejected on the port, so nobody can append entries or remove groups from outside.
  *
  * <h2>Known limits</h2>
  *

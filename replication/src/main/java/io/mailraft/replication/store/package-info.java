@@ -4,8 +4,8 @@
  * <h2>Purpose</h2>
  *
  * {@link io.mailraft.replication.store.Store} contains the rows that a state machine writes. {@link
- * io.mailraft.replication.store.RocksStore} implements it with RocksDB. Tests also use an implementation
- * in memory.
+ * io.mailraft.replication.store.RocksStore} implements it with RocksDB. Tests also use an
+ * implementation in memory.
  *
  * <h2>Invariants</h2>
  *
@@ -14,9 +14,9 @@
  * the database is that of an earlier position.
  *
  * <p>Periodic maintenance does what RocksDB omits. {@link
- * io.mailraft.replication.store.TombstoneCompactor} rewrites tables in which most rows were deleted.
- * {@link io.mailraft.replication.store.SmallFileCompactor} merges the small files that flushes create if
- * rows arrive in the order of their keys.
+ * io.mailraft.replication.store.TombstoneCompactor} rewrites tables in which most rows were
+ * deleted. {@link io.mailraft.replication.store.SmallFileCompactor} merges the small files that
+ * flushes create if rows arrive in the order of their keys.
  *
  * <h2>Threads</h2>
  *
@@ -25,8 +25,8 @@
  *
  * <h2>Failure</h2>
  *
- * Every error of a database is a {@link io.mailraft.replication.store.StoreException}, whose message
- * names the directory and says what to do. The replica stops. Each read of a file verifies
+ * Every error of a database is a {@link io.mailraft.replication.store.StoreException}, whose
+ * message names the directory and says what to do. The replica stops. Each read of a file verifies
  * checksums.
  *
  * <h2>Security</h2>

@@ -3,12 +3,14 @@
  *
  * <h2>Purpose</h2>
  *
- * {@link io.mailraft.admin.domain.check.DomainCheck} combines the checks of a domain: sources, SPF, DKIM,
- * DMARC, MX and, if there is a message, its header. Each {@link io.mailraft.admin.domain.check.Finding}
- * says what receivers do and which record to publish. {@code SpfEvaluation} evaluates SPF records
- * as receivers do (RFC 7208). {@code DkimSample} has jDKIM verify a signature of each RSA key.
+ * {@link io.mailraft.admin.domain.check.DomainCheck} combines the checks of a domain: sources, SPF,
+ * DKIM, DMARC, MX and, if there is a message, its header. Each {@link
+ * io.mailraft.admin.domain.check.Finding} says what receivers do and which record to publish.
+ * {@code SpfEvaluation} evaluates SPF records as receivers do (RFC 7208). {@code DkimSample} has
+ * jDKIM verify a signature of each RSA key.
  *
- * <p>{@link io.mailraft.admin.domain.check.DomainMonitor} checks the domains that send mail once a day.
+ * <p>{@link io.mailraft.admin.domain.check.DomainMonitor} checks the domains that send mail once a
+ * day.
  *
  * <h2>Invariants</h2>
  *

@@ -20,8 +20,8 @@
  *
  * <h2>Failure</h2>
  *
- * See {@link io.mailraft.http.server.BlockingCalls}. Until the node accepts mail, every
- * call gets 503.
+ * See {@link io.mailraft.http.server.BlockingCalls}. Until the node accepts mail, every call gets
+ * 503.
  *
  * <h2>Security</h2>
  *
