@@ -77,7 +77,9 @@ public class RouterBenchmark {
                   Cidr.parse("10." + zone / 250 + "." + zone % 250 + ".0/24"),
                   Cidr.parse("10.200." + zone / 250 + "." + zone % 250),
                   Cidr.parse("2001:db8:" + Integer.toHexString(zone) + "::/48")));
-      zones.put(name, new ZoneConfig(name, 50, Optional.empty(), 25, routing, ZonePool.NONE, Optional.empty()));
+      zones.put(
+          name,
+          new ZoneConfig(name, 50, Optional.empty(), 25, routing, ZonePool.NONE, Optional.empty()));
     }
     return zones;
   }

@@ -62,7 +62,14 @@ final class ShardOnDisk implements AutoCloseable {
     store = RocksStore.open(directory.resolve("db"), ShardKeys.ALL, memory);
     stateMachine.load(store);
     scheduler =
-        new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+        new ClaimScheduler(
+            store,
+            1,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     body = ByteString.copyFrom(new byte[bodyBytes]);
     this.domains = domains;
     this.accounts = accounts;

@@ -60,9 +60,7 @@ public final class HttpApi implements AutoCloseable {
         new BlockingCalls(
             HeapShare.HTTP_REQUESTS.capacity(2 * BlockingCalls.REQUEST_BYTES),
             context.callSettings());
-    liveStreams =
-        new BlockingCalls(
-            LIVE_STREAMS_MAX, context.callSettings());
+    liveStreams = new BlockingCalls(LIVE_STREAMS_MAX, context.callSettings());
     shared =
         new SubmissionEndpoints(
             calls,

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.shard.row.DeliveryCounts;
-import io.mailraft.replication.TestTimeout;
 import io.mailraft.replication.store.CorruptStoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

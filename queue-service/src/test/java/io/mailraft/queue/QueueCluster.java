@@ -193,7 +193,8 @@ public final class QueueCluster implements AutoCloseable {
     }
     for (Queue queue : running.values()) {
       // The replicas of the shards open after that of the control group.
-      TestTimeout.await("every replica following or leading", () -> queue.notReadyReason().isEmpty());
+      TestTimeout.await(
+          "every replica following or leading", () -> queue.notReadyReason().isEmpty());
     }
     return this;
   }

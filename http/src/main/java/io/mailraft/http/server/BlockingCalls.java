@@ -71,7 +71,10 @@ public final class BlockingCalls implements AutoCloseable {
       // A slow upload can occupy its permit for a long time. Separate limits keep other requests
       // possible.
       KeyedPermits limiter = context.method() == HttpMethod.POST ? uploads : reads;
-      String client = isForStreams && settings.accountId().apply(context).isEmpty() ? "" : exchange.clientName();
+      String client =
+          isForStreams && settings.accountId().apply(context).isEmpty()
+              ? ""
+              : exchange.clientName();
       CompletableFuture<Thread> thread = new CompletableFuture<>();
       Runnable interrupt =
           () -> {

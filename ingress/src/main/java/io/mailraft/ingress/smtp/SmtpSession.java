@@ -260,7 +260,10 @@ final class SmtpSession {
     extended = false;
     account = Optional.empty();
     HeapReservation heap =
-        listenerContext.context().heap().spareShare(ClientNetwork.name(account.map(Account::id), client()));
+        listenerContext
+            .context()
+            .heap()
+            .spareShare(ClientNetwork.name(account.map(Account::id), client()));
     tlsHeap = Optional.of(heap);
     if (!channel.startTls(
         identity,
@@ -519,7 +522,10 @@ final class SmtpSession {
 
   /** Returns a new memory reservation for the next transaction. */
   HeapReservation heap() {
-    return listenerContext.context().heap().share(ClientNetwork.name(account.map(Account::id), client()));
+    return listenerContext
+        .context()
+        .heap()
+        .share(ClientNetwork.name(account.map(Account::id), client()));
   }
 
   ListenerContext listenerContext() {

@@ -29,9 +29,9 @@ public interface PeerService extends ReplicaService {
    * Proposes a record in a group that the called node leads.
    *
    * <p>The future fails with {@link io.mailraft.replication.raft.NotLeaderException}, with {@link
-   * io.mailraft.replication.raft.BusyException}, with {@link IllegalArgumentException} if the record is
-   * invalid, with {@link io.mailraft.replication.raft.OlderNodeException} if a node could not apply the
-   * record, or with {@link PeerException} if the node cannot be reached.
+   * io.mailraft.replication.raft.BusyException}, with {@link IllegalArgumentException} if the
+   * record is invalid, with {@link io.mailraft.replication.raft.OlderNodeException} if a node could
+   * not apply the record, or with {@link PeerException} if the node cannot be reached.
    */
   CompletableFuture<ApplyResult> propose(int group, Record record);
 

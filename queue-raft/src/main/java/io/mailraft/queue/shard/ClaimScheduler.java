@@ -333,8 +333,8 @@ final class ClaimScheduler implements ShardEvents {
    * Selects claims to propose, one record for each node. The result is empty if there are no queued
    * deliveries or no node has room.
    *
-   * @throws io.mailraft.replication.store.StoreException if the database cannot be read; no claim is
-   *     selected then
+   * @throws io.mailraft.replication.store.StoreException if the database cannot be read; no claim
+   *     is selected then
    */
   List<ClaimDeliveries> plan() {
     lock.lock();

@@ -38,7 +38,14 @@ class ClaimCostTest {
     private final CountingView counting = new CountingView(store);
     private final ShardStateMachine stateMachine = new ShardStateMachine(0);
     private final ClaimScheduler scheduler =
-        new ClaimScheduler(counting, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+        new ClaimScheduler(
+            counting,
+            1,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     private long index;
 
     Leader(int depth) {

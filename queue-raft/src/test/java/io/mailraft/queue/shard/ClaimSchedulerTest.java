@@ -48,7 +48,14 @@ class ClaimSchedulerTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+      new ClaimScheduler(
+          store,
+          NODE,
+          source -> OptionalInt.empty(),
+          () -> SuspendedTargets.NONE,
+          () -> LaneCursors.BYTES_MAX,
+          _ -> 1,
+          () -> {});
   private final List<DeliveryRef> received = new ArrayList<>();
   private final ClaimSession session =
       new ClaimSession() {
@@ -307,7 +314,14 @@ class ClaimSchedulerTest {
   void i9_a_new_leader_finds_deliveries_that_were_queued_before() {
     MessageId first = store("a.example");
     ClaimScheduler next =
-        new ClaimScheduler(store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+        new ClaimScheduler(
+            store,
+            NODE,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1), List.of(), session);
     assertThat(ids(next.plan().getFirst().getDeliveriesList())).containsExactly(first);
@@ -355,7 +369,14 @@ class ClaimSchedulerTest {
           }
         };
     ClaimScheduler next =
-        new ClaimScheduler(new Interrupted(store, meanwhile), NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+        new ClaimScheduler(
+            new Interrupted(store, meanwhile),
+            NODE,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1_000), List.of(), session);
     meanwhile.run();

@@ -43,7 +43,14 @@ final class LimitedLanesTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+      new ClaimScheduler(
+          store,
+          1,
+          source -> OptionalInt.empty(),
+          () -> SuspendedTargets.NONE,
+          () -> LaneCursors.BYTES_MAX,
+          _ -> 1,
+          () -> {});
   private final Map<Integer, List<DeliveryRef>> held = new TreeMap<>();
   private long index;
   private long nextStem = 1;

@@ -75,7 +75,14 @@ class RedirectTest {
   private final MemoryStore store = new MemoryStore(ShardKeys.ALL);
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
-      new ClaimScheduler(store, ONE, source -> source.equals(SOURCE) ? OptionalInt.of(TWO) : OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> LaneCursors.BYTES_MAX, _ -> 1, () -> {});
+      new ClaimScheduler(
+          store,
+          ONE,
+          source -> source.equals(SOURCE) ? OptionalInt.of(TWO) : OptionalInt.empty(),
+          () -> SuspendedTargets.NONE,
+          () -> LaneCursors.BYTES_MAX,
+          _ -> 1,
+          () -> {});
   private long index;
   private long stem = 1;
 

@@ -58,7 +58,8 @@ public final class BackupWriter {
    *
    * @param queue whether to include queued messages
    * @return numbers of written objects
-   * @throws io.mailraft.replication.store.StoreException if the database was closed or replaced meanwhile
+   * @throws io.mailraft.replication.store.StoreException if the database was closed or replaced
+   *     meanwhile
    */
   public BackupEnd write(boolean queue, Output output) throws IOException, InterruptedException {
     BackupEnd.Builder end = BackupEnd.newBuilder();

@@ -49,7 +49,8 @@ public final class Rejoin {
    *
    * @return the new directory; empty if there were no replicas, or if an earlier call moved them
    * @throws IOException if the other nodes are no majority; nothing is moved then
-   * @throws io.mailraft.replication.raft.member.RemovedNodeException if this node has left the cluster
+   * @throws io.mailraft.replication.raft.member.RemovedNodeException if this node has left the
+   *     cluster
    */
   public static Optional<Path> moveAside(QueueSettings settings) throws IOException {
     members(settings).checkMember(settings.node().id());

@@ -76,7 +76,8 @@ public final class SenderRates {
   /**
    * @param busiestDays result of {@link #historyCache}, which several reviews share
    */
-  public SenderRates(CountStore store, LoadingCache<Long, Map<String, Long>> busiestDays, long nowMillis) {
+  public SenderRates(
+      CountStore store, LoadingCache<Long, Map<String, Long>> busiestDays, long nowMillis) {
     this.store = store;
     this.busiestDays = busiestDays;
     this.nowHour = nowMillis / CountStore.HOUR_MILLIS;

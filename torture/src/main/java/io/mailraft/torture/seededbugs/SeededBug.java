@@ -139,8 +139,7 @@ public enum SeededBug {
       "io.mailraft.queue.control.Assignments",
       Edit.atStart("excludedAddresses", Code::returnEmptySet)),
   /** Webhooks miss some events. */
-  SKIP_EVENTS(
-      "io.mailraft.events.webhook.EventSelector", Edit.atStart("matches", Code::dropSome)),
+  SKIP_EVENTS("io.mailraft.events.webhook.EventSelector", Edit.atStart("matches", Code::dropSome)),
   /** No sender is notified. */
   NO_NOTIFICATION(
       "io.mailraft.queue.shard.NotificationTable",

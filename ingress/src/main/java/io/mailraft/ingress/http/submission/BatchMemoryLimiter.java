@@ -17,8 +17,7 @@ final class BatchMemoryLimiter {
   private static final int HEAP_PER_BYTE = 40;
 
   /**
-   * Largest heap use of a parsed document, which {@link io.mailraft.http.json.JsonReader}
-   * enforces.
+   * Largest heap use of a parsed document, which {@link io.mailraft.http.json.JsonReader} enforces.
    */
   private static final int TREE_BYTES_MAX = 12 << 20;
 

@@ -59,7 +59,8 @@ public record HttpSubmissionContext(
   /** Returns the rights of the client of a request. */
   public SenderRights rights(HttpCall exchange) {
     return Account.of(exchange.context())
-        .map(account -> SenderRights.of(account, () -> Account.isCurrent(exchange.context()), reserved))
+        .map(account ->
+            SenderRights.of(account, () -> Account.isCurrent(exchange.context()), reserved))
         .orElseGet(() ->
             SenderRights.withoutAccount(
                 AnonymousRights.maySend(listener, exchange), listener.auth(), reserved));

@@ -94,7 +94,9 @@ public final class QueueAccess {
    * Checks that a client can read the state of single messages, at least of its own submissions.
    */
   void checkStatus(HttpCall exchange) throws ApiException {
-    if (Account.of(exchange.context()).filter(account -> has(account, AccessRight.SEND)).isEmpty()) {
+    if (Account.of(exchange.context())
+        .filter(account -> has(account, AccessRight.SEND))
+        .isEmpty()) {
       check(exchange, AccessRight.READ);
     }
   }
@@ -163,7 +165,9 @@ public final class QueueAccess {
    */
   public void checkRetry(HttpCall exchange, MessageId id, int seq, Instant now)
       throws ApiException {
-    if (Account.of(exchange.context()).filter(account -> !has(account, AccessRight.OPERATE)).isEmpty()) {
+    if (Account.of(exchange.context())
+        .filter(account -> !has(account, AccessRight.OPERATE))
+        .isEmpty()) {
       return;
     }
     long lastMillis = 0;

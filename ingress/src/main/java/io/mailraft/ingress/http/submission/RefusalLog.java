@@ -137,8 +137,12 @@ public final class RefusalLog {
             context.context().listener(),
             ApiClient.PROTOCOL,
             client.map(ApiClient::origin).orElseGet(exchange::client),
-            client.map(ApiClient::user).or(() -> Account.of(exchange.context()).map(Account::id)).orElse(""),
-            Account.of(exchange.context()).isEmpty() && !AnonymousRights.maySend(context.listener(), exchange),
+            client
+                .map(ApiClient::user)
+                .or(() -> Account.of(exchange.context()).map(Account::id))
+                .orElse(""),
+            Account.of(exchange.context()).isEmpty()
+                && !AnonymousRights.maySend(context.listener(), exchange),
             envelope
                 .map(MailEnvelope::sender)
                 .or(() -> partial.map(PartialEnvelope::sender))

@@ -156,7 +156,8 @@ public final class SuppressionAccess {
    * @throws ApiException if the client may not change this entry
    */
   public String writable(HttpCall exchange, Optional<String> requested) throws ApiException {
-    String own = Account.of(exchange.context()).map(Account::id).orElse(SuppressionList.ALL_ACCOUNTS);
+    String own =
+        Account.of(exchange.context()).map(Account::id).orElse(SuppressionList.ALL_ACCOUNTS);
     String account =
         requested
             .map(name ->

@@ -81,8 +81,8 @@ public final class ReplicaDatabase implements ReadView, AutoCloseable {
    *       files were synced before. The start deletes {@code db.old}.
    * </ol>
    *
-   * @throws io.mailraft.replication.store.CorruptStoreException if a table of the snapshot is damaged;
-   *     the database is unchanged, also for the next start
+   * @throws io.mailraft.replication.store.CorruptStoreException if a table of the snapshot is
+   *     damaged; the database is unchanged, also for the next start
    */
   public void replaceBy(Path snapshot) throws IOException {
     LOG.info("replacing the database by a snapshot database={} snapshot={}", live, snapshot);

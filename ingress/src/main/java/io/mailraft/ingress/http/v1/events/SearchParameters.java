@@ -106,7 +106,8 @@ final class SearchParameters {
       if (readsAll) {
         names.check(account, domain, zone);
       } else {
-        names.checkOwn(Account.of(exchange.context()).map(Account::id), account, domain, zone, zones);
+        names.checkOwn(
+            Account.of(exchange.context()).map(Account::id), account, domain, zone, zones);
       }
     } catch (NoSuchElementException e) {
       throw QueryParameters.invalid("invalid query:", String.valueOf(e.getMessage()), e);
