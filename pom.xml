@@ -29,11 +29,15 @@
     <module>router</module>
     <module>plugin-api</module>
     <module>mail</module>
+    <module>http</module>
     <module>patched-ratis</module>
+    <module>replication</module>
     <module>queue-raft</module>
+    <module>queue-service</module>
     <module>delivery</module>
     <module>security</module>
     <module>policy</module>
+    <module>events</module>
     <module>ingress</module>
     <module>feedback</module>
     <module>admin</module>
@@ -213,6 +217,16 @@
       </dependency>
       <dependency>
         <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-queue-service</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-replication</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
         <artifactId>mailraft-harness</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -248,7 +262,17 @@
       </dependency>
       <dependency>
         <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-http</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
         <artifactId>mailraft-feedback</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-events</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -287,6 +311,18 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-queue-raft</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-queue-service</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-replication</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>

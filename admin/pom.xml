@@ -34,15 +34,23 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-plugin-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-mail</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -58,11 +66,11 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-ingress</artifactId>
+      <artifactId>mailraft-events</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-feedback</artifactId>
+      <artifactId>mailraft-ingress</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>
@@ -146,7 +154,13 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-queue-raft</artifactId>
+      <artifactId>mailraft-replication</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -34,15 +34,19 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-plugin-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-mail</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-replication</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
       <artifactId>mailraft-queue-raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -55,6 +59,10 @@
     <dependency>
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-policy</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-events</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -117,8 +125,19 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.networknt</groupId>
+      <artifactId>json-schema-validator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-queue-raft</artifactId>
+      <artifactId>mailraft-replication</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-queue-service</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -138,11 +157,6 @@
       <groupId>io.mailraft</groupId>
       <artifactId>mailraft-ingress</artifactId>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.networknt</groupId>
-      <artifactId>json-schema-validator</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

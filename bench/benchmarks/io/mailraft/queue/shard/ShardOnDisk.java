@@ -15,11 +15,12 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.RocksMemory;
-import io.mailraft.queue.store.RocksStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.RocksMemory;
+import io.mailraft.replication.store.RocksStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +63,13 @@ final class ShardOnDisk implements AutoCloseable {
     stateMachine.load(store);
     scheduler =
         new ClaimScheduler(
-            store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+            store,
+            1,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     body = ByteString.copyFrom(new byte[bodyBytes]);
     this.domains = domains;
     this.accounts = accounts;

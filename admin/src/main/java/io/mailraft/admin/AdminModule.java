@@ -6,14 +6,9 @@ import io.mailraft.admin.account.AccountRemovals;
 import io.mailraft.admin.audit.AuditEntries;
 import io.mailraft.admin.call.HealthProblems;
 import io.mailraft.admin.call.NodeQuestions;
-import io.mailraft.admin.check.DeliveryProbes;
-import io.mailraft.admin.check.DomainCheck;
-import io.mailraft.admin.check.DomainMonitor;
-import io.mailraft.admin.check.DomainRecords;
-import io.mailraft.admin.check.HeloNames;
-import io.mailraft.admin.check.RecipientProbe;
-import io.mailraft.admin.check.SendingPlans;
+import io.mailraft.admin.diagnose.DeliveryProbes;
 import io.mailraft.admin.diagnose.ReceiverLookup;
+import io.mailraft.admin.diagnose.RecipientProbe;
 import io.mailraft.admin.diagnose.RefusedSubmissionsEndpoint;
 import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.admin.document.RewritingRpc;
@@ -21,6 +16,11 @@ import io.mailraft.admin.domain.DkimKeyService;
 import io.mailraft.admin.domain.DomainEndpoints;
 import io.mailraft.admin.domain.DomainService;
 import io.mailraft.admin.domain.DomainViews;
+import io.mailraft.admin.domain.check.DomainCheck;
+import io.mailraft.admin.domain.check.DomainMonitor;
+import io.mailraft.admin.domain.check.DomainRecords;
+import io.mailraft.admin.domain.check.HeloNames;
+import io.mailraft.admin.domain.check.SendingPlans;
 import io.mailraft.admin.http.AdminJsonApi;
 import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TestMessages;
@@ -28,9 +28,9 @@ import io.mailraft.admin.traffic.TrafficService;
 import io.mailraft.api.admin.Problem;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.delivery.engine.DeliveryEngine;
-import io.mailraft.feedback.FeedbackModule;
-import io.mailraft.feedback.log.DeliveryLog;
-import io.mailraft.feedback.webhook.WebhookControl;
+import io.mailraft.events.EventsModule;
+import io.mailraft.events.log.DeliveryLog;
+import io.mailraft.events.webhook.WebhookControl;
 import io.mailraft.ingress.HttpApi;
 import io.mailraft.ingress.http.SessionCalls;
 import io.mailraft.ingress.http.SingleSignOnCalls;
@@ -89,7 +89,7 @@ public final class AdminModule {
       NodeContext context,
       SecurityModule security,
       PolicyModule policy,
-      FeedbackModule feedback,
+      EventsModule events,
       DeliveryEngine delivery,
       DeliveryProbes probes,
       String version,
@@ -98,8 +98,8 @@ public final class AdminModule {
     this.queue = context.queue();
     this.security = security;
     this.policy = policy;
-    this.webhooks = feedback.webhookControl();
-    this.deliveryLog = feedback.deliveryLog();
+    this.webhooks = events.webhookControl();
+    this.deliveryLog = events.deliveryLog();
     this.delivery = delivery;
     this.version = version;
     this.optionNotice = optionNotice;

@@ -3,8 +3,8 @@ package io.mailraft.admin;
 import static io.mailraft.admin.call.ErrorStatus.respond;
 
 import io.grpc.stub.StreamObserver;
-import io.mailraft.admin.check.RecipientProbe;
 import io.mailraft.admin.diagnose.ProbeRpc;
+import io.mailraft.admin.diagnose.RecipientProbe;
 import io.mailraft.admin.diagnose.RouteRpc;
 import io.mailraft.admin.document.ReplyRpc;
 import io.mailraft.admin.document.RewritingRpc;
@@ -23,7 +23,7 @@ import io.mailraft.api.admin.TestScriptResponse;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.problem.UnknownName;
 import io.mailraft.delivery.reply.RuleClassifier;
-import io.mailraft.queue.statistics.SenderActions;
+import io.mailraft.queue.automation.SenderActions;
 import io.mailraft.router.Router;
 import io.mailraft.runtime.task.ComputePool;
 import io.mailraft.security.account.Account;

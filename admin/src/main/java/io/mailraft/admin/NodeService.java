@@ -30,9 +30,9 @@ import io.mailraft.api.admin.UndrainNodeRequest;
 import io.mailraft.api.admin.UndrainNodeResponse;
 import io.mailraft.config.value.Durations;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.queue.cluster.ClusterMembers;
+import io.mailraft.queue.cluster.Drains;
 import io.mailraft.queue.model.QueueException;
-import io.mailraft.queue.operation.ClusterMembers;
-import io.mailraft.queue.operation.Drains;
 import io.mailraft.queue.recovery.ShardRecovery;
 import io.mailraft.security.join.JoinTokenIssuer;
 import io.mailraft.security.join.KeyRotations;
@@ -113,7 +113,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
                 .build());
   }
 
-  static MemberState toState(io.mailraft.queue.raft.member.Member.State state) {
+  static MemberState toState(io.mailraft.replication.raft.member.Member.State state) {
     return switch (state) {
       case JOINING -> MemberState.MEMBER_JOINING;
       case ACTIVE -> MemberState.MEMBER_ACTIVE;
@@ -122,7 +122,7 @@ public final class NodeService extends NodesGrpc.NodesImplBase {
     };
   }
 
-  private Member toMember(io.mailraft.queue.raft.member.Member member) {
+  private Member toMember(io.mailraft.replication.raft.member.Member member) {
     return Member.newBuilder()
         .setName(member.name())
         .setAddress(member.address().toString())

@@ -3,9 +3,10 @@ package io.mailraft.ingress;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.config.document.ClusterDocumentSettings;
+import io.mailraft.events.EventsModule;
+import io.mailraft.http.server.BlockingCalls;
 import io.mailraft.ingress.http.mailgun.MailgunApi;
 import io.mailraft.ingress.http.resend.ResendApi;
-import io.mailraft.ingress.http.server.BlockingCalls;
 import io.mailraft.ingress.http.ses.SesApi;
 import io.mailraft.ingress.http.ses.SesAuthenticator;
 import io.mailraft.ingress.http.submission.Audit;
@@ -14,6 +15,7 @@ import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
 import io.mailraft.ingress.http.v1.AccountEndpoint;
+import io.mailraft.ingress.http.v1.AccountWebhookEndpoints;
 import io.mailraft.ingress.http.v1.KeyEndpoints;
 import io.mailraft.ingress.http.v1.SelfService;
 import io.mailraft.ingress.http.v1.V1Api;
@@ -23,7 +25,6 @@ import io.mailraft.ingress.submission.SubmissionPath;
 import io.mailraft.policy.NodeContext;
 import io.mailraft.policy.PolicyModule;
 import io.mailraft.queue.QueueMessages;
-import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapShare;
 import io.mailraft.security.auth.AccessControl;
 import java.util.function.UnaryOperator;
@@ -54,17 +55,12 @@ public final class HttpApi implements AutoCloseable {
     MailraftConfig config = node.config();
     queue = node.queue();
     AccessControl access = policy.access();
-    HeapBudget budget = path.heap();
     HttpSubmissionContext context = HttpSubmissionContext.of(config, path, access);
     calls =
         new BlockingCalls(
             HeapShare.HTTP_REQUESTS.capacity(2 * BlockingCalls.REQUEST_BYTES),
-            context.stallTimeout(),
-            context.requestTimeout(),
-            budget);
-    liveStreams =
-        new BlockingCalls(
-            LIVE_STREAMS_MAX, context.stallTimeout(), context.requestTimeout(), budget);
+            context.callSettings());
+    liveStreams = new BlockingCalls(LIVE_STREAMS_MAX, context.callSettings());
     shared =
         new SubmissionEndpoints(
             calls,
@@ -114,6 +110,12 @@ public final class HttpApi implements AutoCloseable {
   /** Returns the common parts of the calls with which accounts manage their keys and webhooks. */
   public SelfService selfService() {
     return selfService;
+  }
+
+  /** Registers the calls for the webhooks of accounts with a server. */
+  public void registerWebhooks(ServerBuilder server, EventsModule events) {
+    AccountWebhookEndpoints.register(
+        server, selfService, events.accountWebhooks(), events.webhookControl());
   }
 
   /** Returns what the calls of other modules share with these calls. */

@@ -1,20 +1,20 @@
 package io.mailraft.admin.domain;
 
 import com.google.common.collect.Sets;
-import io.mailraft.admin.check.DomainCheck;
-import io.mailraft.admin.check.DomainMonitor;
-import io.mailraft.admin.check.DomainRecords;
-import io.mailraft.admin.check.Finding;
+import io.mailraft.admin.domain.check.DomainCheck;
+import io.mailraft.admin.domain.check.DomainMonitor;
+import io.mailraft.admin.domain.check.DomainRecords;
+import io.mailraft.admin.domain.check.Finding;
 import io.mailraft.api.admin.DkimKeyInfo;
 import io.mailraft.api.admin.DnsRecordInfo;
 import io.mailraft.api.admin.DomainInfo;
 import io.mailraft.api.secrets.StoredDkimKey;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.ingress.submission.SenderRights;
 import io.mailraft.mail.header.HeaderFields;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.shell.ShellCommand;
+import io.mailraft.runtime.text.AsciiCase;
 import io.mailraft.security.account.Account;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.domain.DkimKey;

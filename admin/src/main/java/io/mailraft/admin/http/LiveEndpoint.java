@@ -5,14 +5,15 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.util.SafeCloseable;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.mailraft.api.ProtoJson;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.mail.InputException;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.security.account.Account;
@@ -98,8 +99,7 @@ final class LiveEndpoint implements BlockingCalls.Call {
           "call: must be given 1 to " + CALLS_MAX + " times, like call=/v1/admin/status");
     }
     Account account =
-        exchange
-            .account()
+        Account.of(exchange.context())
             .orElseThrow(() ->
                 new ApiException(
                     HttpStatus.UNAUTHORIZED,
@@ -111,10 +111,14 @@ final class LiveEndpoint implements BlockingCalls.Call {
       write(out, "retry: 1000\n\n");
       long start = System.nanoTime();
       long lastWrite = start;
-      while (exchange.isLoginValid() && System.nanoTime() - start < STREAM_MAX.toNanos()) {
+      while (Account.isCurrent(exchange.context())
+          && System.nanoTime() - start < STREAM_MAX.toNanos()) {
         for (String call : watched) {
           Shared shared = new Shared(account.name(), account.rights(), call);
-          Event event = exchange.inContext(() -> events.get(shared, this::event));
+          Event event;
+          try (SafeCloseable _ = exchange.context().push()) {
+            event = events.get(shared, this::event);
+          }
           if (!event.digest().equals(sent.put(call, event.digest()))) {
             exchange.hold(event.text().size());
             event.text().writeTo(out);

@@ -3,6 +3,8 @@ package io.mailraft.config.value;
 import com.google.common.base.Splitter;
 import com.google.re2j.Pattern;
 import io.mailraft.config.problem.ConfigProblems;
+import io.mailraft.runtime.text.AsciiCase;
+import io.mailraft.runtime.text.TextForm;
 import java.net.InetAddress;
 import java.util.Optional;
 
@@ -31,6 +33,11 @@ public final class HostNames {
     } catch (IllegalArgumentException e) {
       return Optional.empty(); // Matches the pattern but is out of range, such as 999.1.1.1.
     }
+  }
+
+  /** Returns the address of a literal; empty if the text is not an address of this family. */
+  public static Optional<InetAddress> literal(String text, boolean ipv6) {
+    return text.contains(":") == ipv6 ? literal(text) : Optional.empty();
   }
 
   /**

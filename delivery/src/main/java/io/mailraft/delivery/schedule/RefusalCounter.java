@@ -5,7 +5,7 @@ import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.config.value.AsciiCase;
+import io.mailraft.runtime.text.AsciiCase;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.reply.Classification;
 import io.mailraft.delivery.reply.RefusalListener;

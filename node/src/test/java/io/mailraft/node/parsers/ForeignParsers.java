@@ -10,7 +10,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpStatusException;
 import io.grpc.StatusRuntimeException;
-import io.mailraft.admin.check.CheckParsers;
+import io.mailraft.admin.domain.check.CheckParsers;
 import io.mailraft.admin.http.AdminJsonParsers;
 import io.mailraft.api.BackupReader;
 import io.mailraft.api.Baseline;
@@ -29,10 +29,10 @@ import io.mailraft.delivery.reply.RuleClassifier;
 import io.mailraft.delivery.smtp.RemoteReplyParsers;
 import io.mailraft.delivery.tls.StsPolicy;
 import io.mailraft.delivery.tls.TlsParsers;
+import io.mailraft.events.webhook.WebhookResponse;
 import io.mailraft.feedback.notification.NotificationParsers;
 import io.mailraft.feedback.report.ReportParsers;
 import io.mailraft.feedback.unsubscribe.UnsubscribeParsers;
-import io.mailraft.feedback.webhook.WebhookResponse;
 import io.mailraft.ingress.http.HttpParsers;
 import io.mailraft.ingress.http.mailgun.MailgunParsers;
 import io.mailraft.ingress.http.resend.ResendParsers;
@@ -208,7 +208,7 @@ final class ForeignParsers {
     return List.of(
         ofBytes("smtp-commands", SmtpParsers::session)
             .covers(
-                "CommandReader CommandLine MailParameters RcptParameters XclientAttributes ClientAddresses Xtext")
+                "CommandReader CommandLine MailParameters RcptParameters XclientAttributes HostNames Xtext")
             .upTo(2_000)
             .example(DATA + "Subject: a\r\n\r\nb\r\n.\r\nQUIT\r\n")
             .special(

@@ -27,11 +27,15 @@ class ParserListTest {
           "router",
           "mail",
           "queue-raft",
+          "queue-service",
+          "replication",
           "delivery",
           "security",
           "policy",
           "ingress",
+          "http",
           "feedback",
+          "events",
           "admin",
           "node");
   private static final Pattern NAME = Pattern.compile("(Parser|Decoder|Scanner)$");
@@ -43,7 +47,7 @@ class ParserListTest {
   private static final Map<String, String> TRUSTED =
       Map.of(
           "files of the operator",
-          "ConfigLoader HostNames UserEntry PasswordHash ClientCertificate YamlPatch",
+          "ConfigLoader UserEntry PasswordHash ClientCertificate YamlPatch",
           "resources of the program",
           "Phrase ReplyRules AdminOpenApi",
           "rows that nodes have stored",

@@ -22,7 +22,7 @@ import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.claim.ShardEvents;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
-import io.mailraft.queue.store.ReadView;
+import io.mailraft.replication.store.ReadView;
 import io.mailraft.runtime.flow.FairQueue;
 import io.mailraft.runtime.flow.Flow;
 import java.util.ArrayList;
@@ -100,22 +100,6 @@ final class ClaimScheduler implements ShardEvents {
 
   /** Node of the last attempt of queued retries, the oldest entry first. */
   private final SequencedMap<DeliveryId, Integer> lastNodes = new LinkedHashMap<>();
-
-  /**
-   * @param self number of this node, which is preferred among equal nodes because its replica
-   *     already has the rows
-   * @param owners returns the node that owns a source
-   * @param suspended returns the suspended domains and accounts
-   * @param wake called when planning may find work; must not block
-   */
-  ClaimScheduler(
-      ReadView view,
-      int self,
-      Function<String, OptionalInt> owners,
-      Supplier<SuspendedTargets> suspended,
-      Runnable wake) {
-    this(view, self, owners, suspended, () -> LaneCursors.BYTES_MAX, _ -> 1, wake);
-  }
 
   /**
    * @param cursorBytesMax returns the memory for the cursors of lanes
@@ -349,8 +333,8 @@ final class ClaimScheduler implements ShardEvents {
    * Selects claims to propose, one record for each node. The result is empty if there are no queued
    * deliveries or no node has room.
    *
-   * @throws io.mailraft.queue.store.StoreException if the database cannot be read; no claim is
-   *     selected then
+   * @throws io.mailraft.replication.store.StoreException if the database cannot be read; no claim
+   *     is selected then
    */
   List<ClaimDeliveries> plan() {
     lock.lock();

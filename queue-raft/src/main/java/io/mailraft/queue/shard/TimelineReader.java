@@ -7,7 +7,6 @@ import io.mailraft.api.stored.StoredEvent;
 import io.mailraft.api.stored.StoredEventMark;
 import io.mailraft.api.stored.StoredHistory;
 import io.mailraft.api.stored.StoredMessage;
-import io.mailraft.config.value.AsciiCase;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
@@ -16,12 +15,15 @@ import io.mailraft.queue.shard.row.EventRow;
 import io.mailraft.queue.shard.row.HistoryTotals;
 import io.mailraft.queue.shard.row.SearchRow;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.ReadView;
-import io.mailraft.queue.store.Table;
+import io.mailraft.replication.store.ReadView;
+import io.mailraft.replication.store.Table;
+import io.mailraft.runtime.text.AsciiCase;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -115,6 +117,11 @@ public final class TimelineReader {
 
     /** A single message, which may be unknown. */
     record Message(MessageId id) implements Source {}
+
+    /** Returns the index of the longest word, because long words are rare. */
+    static Source ofSubject(List<String> words) {
+      return new SubjectWord(Collections.max(words, Comparator.comparingInt(String::length)));
+    }
   }
 
   /** Announces reads of messages, as {@link ReadView#prefetch}. */

@@ -15,11 +15,12 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -38,7 +39,13 @@ class ClaimCostTest {
     private final ShardStateMachine stateMachine = new ShardStateMachine(0);
     private final ClaimScheduler scheduler =
         new ClaimScheduler(
-            counting, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+            counting,
+            1,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     private long index;
 
     Leader(int depth) {

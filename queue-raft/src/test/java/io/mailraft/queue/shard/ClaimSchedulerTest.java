@@ -19,12 +19,13 @@ import io.mailraft.queue.control.Assignments.NodeWeight;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
-import io.mailraft.queue.store.ReadView;
-import io.mailraft.queue.store.Table;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
+import io.mailraft.replication.store.ReadView;
+import io.mailraft.replication.store.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -48,7 +49,13 @@ class ClaimSchedulerTest {
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
       new ClaimScheduler(
-          store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+          store,
+          NODE,
+          source -> OptionalInt.empty(),
+          () -> SuspendedTargets.NONE,
+          () -> LaneCursors.BYTES_MAX,
+          _ -> 1,
+          () -> {});
   private final List<DeliveryRef> received = new ArrayList<>();
   private final ClaimSession session =
       new ClaimSession() {
@@ -308,7 +315,13 @@ class ClaimSchedulerTest {
     MessageId first = store("a.example");
     ClaimScheduler next =
         new ClaimScheduler(
-            store, NODE, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+            store,
+            NODE,
+            source -> OptionalInt.empty(),
+            () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
+            () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1), List.of(), session);
     assertThat(ids(next.plan().getFirst().getDeliveriesList())).containsExactly(first);
@@ -361,6 +374,8 @@ class ClaimSchedulerTest {
             NODE,
             source -> OptionalInt.empty(),
             () -> SuspendedTargets.NONE,
+            () -> LaneCursors.BYTES_MAX,
+            _ -> 1,
             () -> {});
     stateMachine.attach(next, () -> next.start(stateMachine));
     next.attach(NODE, EPOCH, Map.of("default", 1_000), List.of(), session);

@@ -19,12 +19,13 @@ import io.mailraft.harness.Tier;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.row.DeliveryCounts;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,13 @@ final class LimitedLanesTest {
   private final ShardStateMachine stateMachine = new ShardStateMachine(0);
   private final ClaimScheduler scheduler =
       new ClaimScheduler(
-          store, 1, source -> OptionalInt.empty(), () -> SuspendedTargets.NONE, () -> {});
+          store,
+          1,
+          source -> OptionalInt.empty(),
+          () -> SuspendedTargets.NONE,
+          () -> LaneCursors.BYTES_MAX,
+          _ -> 1,
+          () -> {});
   private final Map<Integer, List<DeliveryRef>> held = new TreeMap<>();
   private long index;
   private long nextStem = 1;

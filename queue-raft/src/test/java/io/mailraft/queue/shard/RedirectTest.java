@@ -24,14 +24,15 @@ import io.mailraft.api.log.StoreMessage;
 import io.mailraft.queue.control.SuspendedTargets;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.queue.shard.claim.ClaimSession;
+import io.mailraft.queue.shard.claim.LaneCursors;
 import io.mailraft.queue.shard.claim.LimitScope;
 import io.mailraft.queue.shard.claim.Reassignments;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.queue.shard.row.Lane;
 import io.mailraft.queue.shard.row.ShardKeys;
-import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.queue.store.Batch;
-import io.mailraft.queue.store.MemoryStore;
+import io.mailraft.replication.store.AppliedPosition;
+import io.mailraft.replication.store.Batch;
+import io.mailraft.replication.store.MemoryStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -79,6 +80,8 @@ class RedirectTest {
           ONE,
           source -> source.equals(SOURCE) ? OptionalInt.of(TWO) : OptionalInt.empty(),
           () -> SuspendedTargets.NONE,
+          () -> LaneCursors.BYTES_MAX,
+          _ -> 1,
           () -> {});
   private long index;
   private long stem = 1;

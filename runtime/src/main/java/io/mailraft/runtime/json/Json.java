@@ -22,6 +22,8 @@ import java.io.OutputStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 
 /**
  * Writer of all JSON of a node, and strict parser of small JSON from other programs (I13). Messages
@@ -100,6 +102,17 @@ public final class Json {
     }
   }
 
+  /** Parses a text. Returns empty if the text is no JSON object. */
+  public static Optional<ObjectNode> parseObject(String text) {
+    try {
+      return text.isEmpty()
+          ? Optional.empty()
+          : Optional.of(parse(text.getBytes(StandardCharsets.UTF_8)));
+    } catch (IOException _) {
+      return Optional.empty(); // The caller decides whether this is an error.
+    }
+  }
+
   /**
    * Reads a record that a node has written with {@link #of}.
    *
@@ -112,6 +125,13 @@ public final class Json {
   /** Returns a record or an object as a tree that can be changed. */
   public static ObjectNode tree(Object value) {
     return Mapper.INSTANCE.valueToTree(value);
+  }
+
+  /** Writes a field, unless its text is empty. */
+  public static void writeText(JsonGenerator json, String name, String text) throws IOException {
+    if (!text.isEmpty()) {
+      json.writeStringField(name, text);
+    }
   }
 
   /** Returns a new empty object. */

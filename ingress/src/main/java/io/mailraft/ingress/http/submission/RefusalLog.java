@@ -1,8 +1,8 @@
 package io.mailraft.ingress.http.submission;
 
+import io.mailraft.http.server.ApiError;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.compose.MailEnvelope;
-import io.mailraft.ingress.http.server.ApiError;
-import io.mailraft.ingress.http.server.HttpCall;
 import io.mailraft.ingress.submission.MessageLog;
 import io.mailraft.ingress.submission.RefusedMessage;
 import io.mailraft.mail.address.Mailbox;
@@ -137,8 +137,12 @@ public final class RefusalLog {
             context.context().listener(),
             ApiClient.PROTOCOL,
             client.map(ApiClient::origin).orElseGet(exchange::client),
-            client.map(ApiClient::user).or(() -> exchange.account().map(Account::id)).orElse(""),
-            exchange.account().isEmpty() && !AnonymousRights.maySend(context.listener(), exchange),
+            client
+                .map(ApiClient::user)
+                .or(() -> Account.of(exchange.context()).map(Account::id))
+                .orElse(""),
+            Account.of(exchange.context()).isEmpty()
+                && !AnonymousRights.maySend(context.listener(), exchange),
             envelope
                 .map(MailEnvelope::sender)
                 .or(() -> partial.map(PartialEnvelope::sender))

@@ -7,9 +7,9 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.document.ClusterDocumentSettings;
 import io.mailraft.config.hook.SelfServiceLimits;
 import io.mailraft.config.value.EnumNames;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.queue.ClusterControl;
 import io.mailraft.queue.control.SuspensionTarget;
@@ -42,8 +42,7 @@ public final class AccountEndpoint implements BlockingCalls.Call {
   public void serve(HttpCall exchange) throws IOException {
     QueryParameters.of(exchange);
     Account account =
-        exchange
-            .account()
+        Account.of(exchange.context())
             .orElseThrow(() ->
                 new ApiException(
                     HttpStatus.FORBIDDEN,

@@ -7,13 +7,13 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import io.mailraft.config.hook.SelfServiceLimits;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.ErrorFormat;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.json.JsonReader;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.ErrorFormat;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.SpoolFile;
@@ -112,8 +112,7 @@ public final class SelfService {
         right,
         exchange -> {
           Account account =
-              exchange
-                  .account()
+              Account.of(exchange.context())
                   .filter(known -> accounts.isKnown(known.id()))
                   .orElseThrow(() ->
                       new ApiException(

@@ -10,23 +10,24 @@ import io.mailraft.api.suppression.SuppressionCsvWriter;
 import io.mailraft.api.suppression.SuppressionFileReader;
 import io.mailraft.config.value.Dates;
 import io.mailraft.config.value.ListNames;
-import io.mailraft.ingress.http.server.ApiException;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.http.json.JsonReader;
+import io.mailraft.http.server.ApiException;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.HttpSubmissionContext;
 import io.mailraft.ingress.http.submission.RequestPreconditions;
 import io.mailraft.ingress.http.submission.SuppressionAccess;
-import io.mailraft.ingress.json.JsonReader;
 import io.mailraft.mail.InputException;
 import io.mailraft.mail.InputException.Fault;
 import io.mailraft.mail.spool.Spool;
 import io.mailraft.mail.spool.SpoolFile;
-import io.mailraft.policy.suppression.SuppressionEntry;
 import io.mailraft.policy.suppression.SuppressionList;
 import io.mailraft.policy.suppression.UnknownAccounts;
 import io.mailraft.queue.model.QueueException;
+import io.mailraft.queue.model.SuppressionEntry;
 import io.mailraft.runtime.flow.AccountIds;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.runtime.memory.HeapReservation;
+import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -102,8 +103,7 @@ final class SuppressionEndpoints {
 
   /** The client's own account exists, also if a hook or single sign-on has named it. */
   private static boolean isOwn(HttpCall exchange, String name) {
-    return exchange
-        .account()
+    return Account.of(exchange.context())
         .filter(own -> own.name().equals(name) || own.id().equals(name))
         .isPresent();
   }

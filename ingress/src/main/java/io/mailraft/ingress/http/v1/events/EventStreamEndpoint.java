@@ -2,8 +2,9 @@ package io.mailraft.ingress.http.v1.events;
 
 import com.linecorp.armeria.common.MediaType;
 import io.mailraft.api.EventNames;
-import io.mailraft.ingress.http.server.BlockingCalls;
-import io.mailraft.ingress.http.server.HttpCall;
+import io.mailraft.events.format.EventJson;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.HttpCall;
 import io.mailraft.ingress.http.submission.LongReads;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.ingress.http.v1.QueryParameters;
@@ -15,6 +16,7 @@ import io.mailraft.queue.query.MessageHistory;
 import io.mailraft.queue.query.StreamPage;
 import io.mailraft.queue.replica.EventCursor;
 import io.mailraft.runtime.json.Json;
+import io.mailraft.security.account.Account;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -77,7 +79,7 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
         boolean gap = gaps.check(cursor, page).isPresent();
         cursor = page.end();
         read.endPage();
-        if (!exchange.isLoginValid()) {
+        if (!Account.isCurrent(exchange.context())) {
           return; // The client reconnects, and its credentials are checked again.
         }
         if (gap) {

@@ -3,7 +3,8 @@ package io.mailraft.ingress.http.v1.events;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.config.node.AccessRight;
-import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.events.format.EventJson;
+import io.mailraft.http.server.BlockingCalls;
 import io.mailraft.ingress.http.submission.SubmissionEndpoints;
 import io.mailraft.ingress.http.v1.ProblemDetails;
 import io.mailraft.queue.control.ClusterState;
@@ -29,12 +30,7 @@ public final class EventsApi implements AutoCloseable {
    */
   public EventsApi(SubmissionEndpoints shared, Supplier<ClusterState> cluster) {
     this.shared = shared;
-    this.streams =
-        BlockingCalls.forStreams(
-            STREAMS_MAX,
-            shared.context().stallTimeout(),
-            shared.context().requestTimeout(),
-            shared.context().heap());
+    this.streams = BlockingCalls.forStreams(STREAMS_MAX, shared.context().callSettings());
     this.statistics = new StatisticsEndpoint(shared.access());
     EventJson events = new EventJson(cluster);
     this.messages = new MessageEndpoints(shared.access(), shared.context(), events);

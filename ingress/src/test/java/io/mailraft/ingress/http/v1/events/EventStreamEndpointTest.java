@@ -7,10 +7,13 @@ import com.linecorp.armeria.server.Server;
 import io.mailraft.api.log.AddClusterEvent;
 import io.mailraft.api.log.ClusterEventKind;
 import io.mailraft.config.ConfigLoader;
+import io.mailraft.events.format.EventJson;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.ingress.http.server.BlockingCalls;
+import io.mailraft.http.server.BlockingCalls;
+import io.mailraft.http.server.CallSettings;
 import io.mailraft.ingress.http.submission.CursorCipher;
+import io.mailraft.ingress.http.submission.ErrorMapper;
 import io.mailraft.ingress.http.submission.QueueAccess;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
@@ -26,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -65,8 +69,10 @@ class EventStreamEndpointTest {
         new QueueAccess(queue, ConfigLoader.defaults().http(), () -> false, _ -> {});
     EventStreamEndpoint stream =
         new EventStreamEndpoint(access, new EventJson(queue::cluster), STREAM_MAX);
-    try (BlockingCalls calls =
-            new BlockingCalls(4, TIMEOUT, TIMEOUT, new HeapBudget(HeapShare.SUBMISSIONS));
+    HeapBudget heap = new HeapBudget(HeapShare.SUBMISSIONS);
+    CallSettings settings =
+        new CallSettings(TIMEOUT, TIMEOUT, heap, _ -> Optional.empty(), ErrorMapper::of);
+    try (BlockingCalls calls = new BlockingCalls(4, settings);
         Server server =
             Server.builder()
                 .http(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
