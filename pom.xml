@@ -23,6 +23,7 @@
     <module>build-tests</module>
     <module>api-proto</module>
     <module>api-client</module>
+    <module>demo</module>
     <module>testkit</module>
     <module>runtime</module>
     <module>config</module>
@@ -214,6 +215,11 @@
       <dependency>
         <groupId>io.mailraft</groupId>
         <artifactId>mailraft-harness</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.mailraft</groupId>
+        <artifactId>mailraft-demo</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

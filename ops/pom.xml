@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-testkit</artifactId>
+      <artifactId>mailraft-demo</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -48,6 +48,11 @@
     <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-toml</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-testkit</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>

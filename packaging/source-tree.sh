@@ -48,7 +48,7 @@ build() {
   printf 'mailraft: building, usually in one or two minutes; the log is %s\n' "$home/build.log" >&2
   rm -rf -- "$home/lib"
   # The jar of an earlier version would come first in the class path.
-  rm -f -- "$root"/torture/target/mailraft-torture-*.jar
+  rm -f -- "$root"/torture/target/mailraft-torture-*.jar "$root"/testkit/target/mailraft-testkit-*.jar
   # Generated sources of removed protobuf messages would break the build.
   rm -rf -- "$root"/*/target/generated-sources "$root"/*/target/protobuf-maven-plugin
   touch -- "$home/building"
@@ -104,7 +104,7 @@ take_build() {
 train() {
   printf 'mailraft: creating the ahead-of-time caches\n' >&2
   JAVA_HOME="$java_home" MAILRAFT_HOME="$root" MAILRAFT_BUILD=no "$java_home/bin/java" "${fixed_options[@]}" \
-    -cp "$class_path" io.mailraft.testkit.cluster.AotTraining "$build/node.aot" "$build/command.aot" >>"$home/build.log" 2>&1 </dev/null || true
+    -cp "$class_path" io.mailraft.demo.cluster.AotTraining "$build/node.aot" "$build/command.aot" >>"$home/build.log" 2>&1 </dev/null || true
 }
 
 if stale; then

@@ -14,19 +14,11 @@
   <dependencies>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-api-proto</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-api-client</artifactId>
+      <artifactId>mailraft-demo</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dnsjava</groupId>
-      <artifactId>dnsjava</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>

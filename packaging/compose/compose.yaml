@@ -40,7 +40,7 @@ services:
     image: mailraft
     pull_policy: never
     network_mode: none
-    entrypoint: [java, -cp, /usr/lib/mailraft/lib/*, io.mailraft.testkit.compose.NodeCredentials, /var/lib/mailraft, n1, n2, n3]
+    entrypoint: [java, -cp, /usr/lib/mailraft/lib/*, io.mailraft.demo.compose.NodeCredentials, /var/lib/mailraft, n1, n2, n3]
     volumes: ["credentials:/var/lib/mailraft"]
 
   # Accepts all mail, and prints it.
@@ -48,7 +48,7 @@ services:
     image: mailraft
     pull_policy: never
     restart: unless-stopped
-    entrypoint: [java, -Xmx128m, -cp, /usr/lib/mailraft/lib/*, io.mailraft.testkit.compose.PrintingReceiver, "2525"]
+    entrypoint: [java, -Xmx128m, -cp, /usr/lib/mailraft/lib/*, io.mailraft.demo.compose.PrintingReceiver, "2525"]
 
   # Prints an API key at the first start, and a link to the console at each start.
   welcome:

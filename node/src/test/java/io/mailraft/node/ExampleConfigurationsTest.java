@@ -4,14 +4,14 @@ import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.PeerCertificate;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.PeerCertificate;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

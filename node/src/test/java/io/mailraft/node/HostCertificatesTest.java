@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.delivery.tls.CertificateCheck;
 import io.mailraft.delivery.tls.DomainCertificates;
 import io.mailraft.delivery.tls.TlsContexts;
-import io.mailraft.testkit.TestAuthority;
+import io.mailraft.demo.TestAuthority;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoopGroup;

@@ -2,7 +2,7 @@ package io.mailraft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.testkit.PeerCertificate;
+import io.mailraft.demo.PeerCertificate;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.delivery.tls.ClientCertificate;
+import io.mailraft.demo.PeerCertificate;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.runtime.file.PrivateFiles;
 import io.mailraft.runtime.tls.Authorities;
@@ -11,7 +12,6 @@ import io.mailraft.security.account.Account;
 import io.mailraft.security.account.UsersFile;
 import io.mailraft.security.auth.TlsIdentity;
 import io.mailraft.security.secrets.SecretsKey;
-import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.mailraft.node;
 
 import com.google.common.base.Splitter;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

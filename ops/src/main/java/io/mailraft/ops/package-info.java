@@ -17,7 +17,7 @@
  * <h2>Threads</h2>
  *
  * Each command runs in one thread. {@code demo} also uses the threads of {@code
- * io.mailraft.testkit.cluster}.
+ * io.mailraft.demo.cluster}.
  *
  * <h2>Failure</h2>
  *

@@ -73,7 +73,7 @@ class CommandNamesTest {
   /** Comments mention commands in sentences, without quotes. */
   private static final Pattern COMMENT = Pattern.compile("^ *(#|//|/?[*]).*", Pattern.MULTILINE);
 
-  private static final Set<String> TEST_MODULES = Set.of("harness", "testkit", "torture");
+  private static final Set<String> TEST_MODULES = Set.of("demo", "harness", "testkit", "torture");
 
   /** Other programs that pages quote with a long option. */
   private static final String OTHER_PROGRAMS = "curl|docker|git|helm|kubectl|rsync|swaks|systemctl";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.demo.FreePorts;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.model.MessageId;
@@ -13,7 +14,6 @@ import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.GroupMetrics;
 import io.mailraft.queue.raft.RatisHooks;
 import io.mailraft.queue.raft.member.Member;
-import io.mailraft.testkit.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;

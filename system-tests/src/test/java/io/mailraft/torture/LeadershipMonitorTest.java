@@ -2,12 +2,12 @@ package io.mailraft.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.RunsAlone;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.LeadershipMonitor;
 import java.time.Duration;

@@ -2,12 +2,12 @@ package io.mailraft.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeLauncher;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeLauncher;
-import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.plan.FaultKind;

@@ -2,6 +2,7 @@ package io.mailraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import java.util.List;

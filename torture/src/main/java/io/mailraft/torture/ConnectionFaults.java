@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.application.Application;
 import io.mailraft.torture.faults.PeerFirewall;
 import io.mailraft.torture.faults.PeerFirewall.Connection;

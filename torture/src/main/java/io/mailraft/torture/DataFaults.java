@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FileDamage;

@@ -1,8 +1,8 @@
 package io.mailraft.torture;
 
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.DisruptionLog;
 import io.mailraft.torture.check.ExitCodes;

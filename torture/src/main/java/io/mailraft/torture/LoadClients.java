@@ -1,7 +1,7 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.torture.check.OutcomeLedger;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.NodeEnvironment;
-import io.mailraft.testkit.cluster.ProxyProcess;
+import io.mailraft.demo.cluster.NodeEnvironment;
+import io.mailraft.testkit.ProxyProcess;
 import io.mailraft.torture.faults.FakeClock;
 import io.mailraft.torture.faults.LoopDisk;
 import io.mailraft.torture.faults.NodeNetwork;

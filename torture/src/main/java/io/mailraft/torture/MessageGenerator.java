@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.demo.cluster.TestMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;

@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.demo.cluster.NodeLauncher;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashSet;

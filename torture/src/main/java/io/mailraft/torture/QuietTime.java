@@ -1,7 +1,7 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.application.Application;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.MailKind;

@@ -1,7 +1,7 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.check.ExitCodes;
 import io.mailraft.torture.plan.FaultInjection;
 import io.mailraft.torture.plan.FaultKind;

@@ -1,11 +1,11 @@
 package io.mailraft.torture;
 
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;
 import io.mailraft.torture.check.ExitCodes;

@@ -2,9 +2,9 @@ package io.mailraft.torture;
 
 import io.mailraft.api.admin.StatusResponse;
 import io.mailraft.api.client.UnreachableException;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.application.Application;
 import io.mailraft.torture.check.CatchUpCheck;
 import io.mailraft.torture.check.Check;

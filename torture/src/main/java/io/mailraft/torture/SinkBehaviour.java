@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.SinkAction;
+import io.mailraft.demo.SinkAction;
 import java.time.Duration;
 import java.util.function.IntSupplier;
 

@@ -1,8 +1,8 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeLauncher;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeLauncher;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.application.ApplicationServers;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.CheckFailure;

@@ -1,6 +1,6 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.demo.cluster.NodeLauncher;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.check.RunResult;
 import io.mailraft.torture.faults.NodeNetwork;

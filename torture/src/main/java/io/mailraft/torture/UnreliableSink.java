@@ -1,9 +1,9 @@
 package io.mailraft.torture;
 
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.torture.check.OutcomeLedger;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package io.mailraft.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.testkit.cluster.NodeLauncher;
+import io.mailraft.demo.cluster.NodeLauncher;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;

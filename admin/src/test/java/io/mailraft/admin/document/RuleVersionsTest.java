@@ -3,12 +3,12 @@ package io.mailraft.admin.document;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.log.NodeAddresses;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.control.NodeRecord;
-import io.mailraft.testkit.cluster.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

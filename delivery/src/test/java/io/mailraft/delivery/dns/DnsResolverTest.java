@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.mailraft.delivery.dns;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.cluster.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

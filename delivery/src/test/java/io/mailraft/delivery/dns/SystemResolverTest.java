@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
-import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.demo.FakeDnsServer;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

@@ -12,14 +12,14 @@ import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.Feeder;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.status.SiteStatus;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ class ConnectionLimitTest {
     private final CountDownLatch never = new CountDownLatch(1);
 
     @Override
-    public SinkAction at(io.mailraft.testkit.SessionPoint point) {
+    public SinkAction at(io.mailraft.demo.SessionPoint point) {
       switch (point.stage()) {
         case EHLO -> names.put(point.connection(), point.argument());
         case MAIL -> {

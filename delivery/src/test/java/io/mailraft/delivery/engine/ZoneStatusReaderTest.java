@@ -14,12 +14,12 @@ import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.delivery.status.ConnectionUsage;
 import io.mailraft.delivery.status.DomainStatus;
 import io.mailraft.delivery.status.SiteStatus;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.runtime.flow.Sender;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +49,7 @@ class ZoneStatusReaderTest {
     }
 
     @Override
-    public SinkAction at(io.mailraft.testkit.SessionPoint point) {
+    public SinkAction at(io.mailraft.demo.SessionPoint point) {
       if (point.stage() == stage) {
         there.countDown();
         try {

@@ -11,7 +11,7 @@ import io.mailraft.delivery.dns.AddressCheck;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.route.HostAddressResolver.Result;
 import io.mailraft.delivery.tls.DomainCertificates;
-import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.demo.FakeDnsServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

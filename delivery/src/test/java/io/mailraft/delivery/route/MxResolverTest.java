@@ -9,7 +9,7 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.dns.DnsResolver;
 import io.mailraft.delivery.tls.DomainCertificates;
 import io.mailraft.delivery.tls.StsPolicy;
-import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.demo.FakeDnsServer;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;

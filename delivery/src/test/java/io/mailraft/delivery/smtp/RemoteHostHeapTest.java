@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.tls.CertificateCheck;
 import io.mailraft.delivery.tls.TlsaData;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.mail.smtp.SmtpReply;
-import io.mailraft.testkit.cluster.Await;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetAddress;

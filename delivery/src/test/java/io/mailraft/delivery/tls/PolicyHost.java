@@ -3,7 +3,7 @@ package io.mailraft.delivery.tls;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.mailraft.testkit.TestAuthority;
+import io.mailraft.demo.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

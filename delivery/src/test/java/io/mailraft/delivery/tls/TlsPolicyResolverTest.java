@@ -6,7 +6,7 @@ import io.mailraft.config.node.DnsConfig;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.delivery.dns.DnsResolver;
-import io.mailraft.testkit.FakeDnsServer;
+import io.mailraft.demo.FakeDnsServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

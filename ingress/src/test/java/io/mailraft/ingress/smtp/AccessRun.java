@@ -2,6 +2,7 @@ package io.mailraft.ingress.smtp;
 
 import io.mailraft.config.hook.HttpHookConfig;
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.demo.PeerCertificate;
 import io.mailraft.policy.hook.HookChain;
 import io.mailraft.policy.hook.HookLogins;
 import io.mailraft.policy.hook.ZoneMtaHooks;
@@ -13,7 +14,6 @@ import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.ListenerSecurity;
 import io.mailraft.security.auth.PluginLogins;
 import io.mailraft.security.auth.TlsIdentity;
-import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

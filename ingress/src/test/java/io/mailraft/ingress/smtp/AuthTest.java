@@ -7,6 +7,7 @@ import static io.mailraft.ingress.smtp.AccessRun.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.ingress.smtp.syntax.CommandReader;
@@ -16,7 +17,6 @@ import io.mailraft.security.account.Credentials;
 import io.mailraft.security.auth.AuthResult;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.Transport;
-import io.mailraft.testkit.cluster.Await;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;

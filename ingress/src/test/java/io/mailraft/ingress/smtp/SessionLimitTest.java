@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mailraft.config.ConfigLoader;
 import io.mailraft.config.ConfigSources;
 import io.mailraft.config.MailraftConfig;
-import io.mailraft.testkit.PeerCertificate;
+import io.mailraft.demo.PeerCertificate;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.mailraft.config.node.ListenerAuth;
+import io.mailraft.demo.PeerCertificate;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.runtime.memory.HeapBudget;
 import io.mailraft.runtime.memory.HeapReservation;
 import io.mailraft.security.account.AccessFixtures;
-import io.mailraft.testkit.PeerCertificate;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.SocketException;

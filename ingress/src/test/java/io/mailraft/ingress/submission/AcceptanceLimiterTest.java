@@ -2,12 +2,12 @@ package io.mailraft.ingress.submission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.queue.model.MessageId;
 import io.mailraft.runtime.flow.Flow;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.flow.Sender;
 import io.mailraft.runtime.task.Overload;
-import io.mailraft.testkit.cluster.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.SmtpClientSession.Reply;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;

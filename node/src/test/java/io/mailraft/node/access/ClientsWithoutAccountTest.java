@@ -5,15 +5,15 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.compose.NodeCredentials;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.ExternalAddress;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.compose.NodeCredentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

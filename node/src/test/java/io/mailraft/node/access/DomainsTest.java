@@ -10,11 +10,11 @@ import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.cluster.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,11 +2,11 @@ package io.mailraft.node.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.cluster.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.mailraft.api.admin.Role;
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.cluster.Await;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -6,11 +6,11 @@ import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.cluster.Await;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;

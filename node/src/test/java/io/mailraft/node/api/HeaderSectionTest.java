@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.Forms;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;

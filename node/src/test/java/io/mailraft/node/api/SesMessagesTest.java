@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.mailraft.demo.SmtpSink.Received;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.Forms;
 import io.mailraft.node.rig.HttpCaller;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SmtpSink.Received;
 import jakarta.mail.Multipart;
 import jakarta.mail.internet.MimeMessage;
 import java.io.ByteArrayInputStream;

@@ -6,15 +6,15 @@ import static io.mailraft.node.rig.TestNode.account;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.SmtpSink.Received;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.DkimSignatures;
 import io.mailraft.node.rig.Forms;
 import io.mailraft.node.rig.SmtpSender;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink.Received;
-import io.mailraft.testkit.cluster.Await;
 import jakarta.mail.Multipart;
 import jakarta.mail.internet.MimeMessage;
 import java.io.ByteArrayInputStream;

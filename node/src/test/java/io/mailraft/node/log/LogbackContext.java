@@ -1,7 +1,7 @@
 package io.mailraft.node.log;
 
 import ch.qos.logback.classic.LoggerContext;
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.cluster.Await;
 import java.time.Duration;
 import org.slf4j.LoggerFactory;
 

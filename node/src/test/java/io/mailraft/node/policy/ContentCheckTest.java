@@ -3,6 +3,7 @@ package io.mailraft.node.policy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SmtpSink.Received;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.BrokenRspamd;
@@ -10,7 +11,6 @@ import io.mailraft.node.rig.OpenDkim;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.policy.milter.TestMilter;
 import io.mailraft.testkit.DkimVerifier;
-import io.mailraft.testkit.SmtpSink.Received;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;

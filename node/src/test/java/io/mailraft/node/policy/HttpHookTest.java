@@ -4,11 +4,11 @@ import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

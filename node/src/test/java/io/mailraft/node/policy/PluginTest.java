@@ -3,12 +3,12 @@ package io.mailraft.node.policy;
 import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.PluginJar;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -3,11 +3,11 @@ package io.mailraft.node.policy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SmtpSink.Received;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.Rspamd;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SmtpSink.Received;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -2,10 +2,10 @@ package io.mailraft.node.policy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.mailraft.demo.SmtpSink.Received;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.node.rig.SmtpSender;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SmtpSink.Received;
-import io.mailraft.testkit.cluster.SmtpClientSession;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,11 +2,11 @@ package io.mailraft.node.postfix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.PeerCertificate;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.PeerCertificate;
-import io.mailraft.testkit.cluster.PostfixProcess;
+import io.mailraft.testkit.PostfixProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

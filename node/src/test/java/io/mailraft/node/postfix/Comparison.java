@@ -4,12 +4,12 @@ import static io.mailraft.node.rig.TestNode.TIMEOUT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.SmtpSink.Received;
 import io.mailraft.node.rig.TestNode;
 import io.mailraft.testkit.KnownDifferences;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.SmtpSink.Received;
-import io.mailraft.testkit.cluster.PostfixProcess;
+import io.mailraft.testkit.PostfixProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -3,11 +3,11 @@ package io.mailraft.node.postfix;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.Inbox;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SmtpSink;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

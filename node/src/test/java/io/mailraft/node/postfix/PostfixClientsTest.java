@@ -9,13 +9,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.Role;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.postfix.Comparison.Case;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.PostfixProcess;
+import io.mailraft.testkit.PostfixProcess;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,22 +1,22 @@
 package io.mailraft.node.postfix;
 
-import static io.mailraft.testkit.SessionStage.CONNECT;
-import static io.mailraft.testkit.SessionStage.DATA;
-import static io.mailraft.testkit.SessionStage.DOT;
-import static io.mailraft.testkit.SessionStage.EHLO;
-import static io.mailraft.testkit.SessionStage.MAIL;
-import static io.mailraft.testkit.SessionStage.QUIT;
-import static io.mailraft.testkit.SessionStage.RCPT;
+import static io.mailraft.demo.SessionStage.CONNECT;
+import static io.mailraft.demo.SessionStage.DATA;
+import static io.mailraft.demo.SessionStage.DOT;
+import static io.mailraft.demo.SessionStage.EHLO;
+import static io.mailraft.demo.SessionStage.MAIL;
+import static io.mailraft.demo.SessionStage.QUIT;
+import static io.mailraft.demo.SessionStage.RCPT;
 
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.postfix.Comparison.Case;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.PostfixProcess;
+import io.mailraft.testkit.PostfixProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,13 +2,13 @@ package io.mailraft.node.postfix;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.postfix.Comparison.Case;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.PostfixProcess;
+import io.mailraft.testkit.PostfixProcess;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -1,24 +1,24 @@
 package io.mailraft.node.postfix;
 
-import static io.mailraft.testkit.SessionStage.CONNECT;
-import static io.mailraft.testkit.SessionStage.DOT;
-import static io.mailraft.testkit.SessionStage.MAIL;
-import static io.mailraft.testkit.SessionStage.RCPT;
+import static io.mailraft.demo.SessionStage.CONNECT;
+import static io.mailraft.demo.SessionStage.DOT;
+import static io.mailraft.demo.SessionStage.MAIL;
+import static io.mailraft.demo.SessionStage.RCPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.node.rig.SmtpSender;
 import io.mailraft.node.rig.TestNode;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.FreePorts;
 import io.mailraft.testkit.KnownDifferences;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.PostfixProcess;
-import io.mailraft.testkit.cluster.SmtpClientSession;
+import io.mailraft.testkit.PostfixProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

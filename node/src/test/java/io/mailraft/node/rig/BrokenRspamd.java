@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.SmtpSink;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.Executors;

@@ -3,9 +3,9 @@ package io.mailraft.node.rig;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SmtpSink.Received;
+import io.mailraft.demo.cluster.SmtpClientSession.Reply;
 import io.mailraft.testkit.DkimVerifier;
-import io.mailraft.testkit.SmtpSink.Received;
-import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
 import java.security.KeyPairGenerator;
 import java.util.ArrayList;
 import java.util.Base64;

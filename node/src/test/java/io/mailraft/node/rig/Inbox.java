@@ -2,10 +2,10 @@ package io.mailraft.node.rig;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.SmtpSink.Received;
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.SmtpSink.Received;
+import io.mailraft.demo.cluster.Await;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.mailraft.node.rig;
 
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;

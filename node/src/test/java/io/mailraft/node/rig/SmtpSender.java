@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.cluster.SmtpClientSession.Reply;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.cluster.SmtpClientSession.Reply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Base64;

@@ -2,7 +2,7 @@ package io.mailraft.ops.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.cluster.Await;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Severity;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.runtime.tls.HttpClients;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Throwables;
 import io.mailraft.config.hook.HttpHookConfig;
+import io.mailraft.demo.TestAuthority;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.runtime.tls.HttpClients;
-import io.mailraft.testkit.TestAuthority;
 import io.mailraft.testkit.WebhookReceiver;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

@@ -2,7 +2,7 @@ package io.mailraft.policy.suppression;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.cluster.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -3,12 +3,12 @@ package io.mailraft.queue.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.demo.FreePorts;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.TestTimeout;
 import io.mailraft.queue.raft.group.GroupReplica;
 import io.mailraft.queue.raft.host.RaftHost;
-import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

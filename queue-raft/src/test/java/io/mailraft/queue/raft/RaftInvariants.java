@@ -2,8 +2,8 @@ package io.mailraft.queue.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.AppendHistory;
 import io.mailraft.queue.raft.ratis.AppendTrace;
-import io.mailraft.testkit.cluster.AppendHistory;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 

@@ -3,9 +3,9 @@ package io.mailraft.runtime.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mailraft.demo.TestAuthority;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
-import io.mailraft.testkit.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;

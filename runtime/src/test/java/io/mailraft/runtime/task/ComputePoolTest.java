@@ -3,7 +3,7 @@ package io.mailraft.runtime.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.cluster.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;

@@ -2,10 +2,10 @@ package io.mailraft.security.account;
 
 import io.mailraft.config.node.AccessConfig;
 import io.mailraft.config.node.ListenerCertificate;
+import io.mailraft.demo.PeerCertificate;
 import io.mailraft.security.auth.Authenticator;
 import io.mailraft.security.auth.FileWatcher;
 import io.mailraft.security.auth.PluginLogins;
-import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package io.mailraft.security.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.task.PeriodicTasks;
-import io.mailraft.testkit.cluster.Await;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;

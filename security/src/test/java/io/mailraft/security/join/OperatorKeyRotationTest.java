@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.LoneQueue;
@@ -14,7 +15,6 @@ import io.mailraft.runtime.file.PrivateFiles;
 import io.mailraft.security.secrets.SecretStore;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
-import io.mailraft.testkit.cluster.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,12 +2,12 @@ package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.UsesThreeNodes;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.TestMessage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,15 +2,15 @@ package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.UsesThreeNodes;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -3,13 +3,13 @@ package io.mailraft.system.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;

@@ -2,13 +2,13 @@ package io.mailraft.system.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

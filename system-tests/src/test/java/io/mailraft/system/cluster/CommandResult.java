@@ -2,8 +2,8 @@ package io.mailraft.system.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.ops.Main;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

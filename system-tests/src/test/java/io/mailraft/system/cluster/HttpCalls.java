@@ -3,7 +3,7 @@ package io.mailraft.system.cluster;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

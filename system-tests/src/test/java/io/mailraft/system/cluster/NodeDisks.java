@@ -1,7 +1,7 @@
 package io.mailraft.system.cluster;
 
-import io.mailraft.testkit.cluster.NodeEnvironment;
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.NodeEnvironment;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.torture.faults.LoopDisk;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.mailraft.system.cluster;
 
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

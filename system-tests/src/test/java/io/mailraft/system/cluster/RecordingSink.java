@@ -1,10 +1,10 @@
 package io.mailraft.system.cluster;
 
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

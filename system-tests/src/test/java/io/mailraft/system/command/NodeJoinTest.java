@@ -2,16 +2,16 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeLauncher;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeLauncher;
 import io.mailraft.torture.faults.FakeClock;
 import java.io.File;
 import java.io.IOException;

@@ -4,13 +4,13 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeLauncher;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeLauncher;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;

@@ -2,17 +2,17 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.CleanupStack;
 import java.net.URI;
 import java.net.http.HttpClient;

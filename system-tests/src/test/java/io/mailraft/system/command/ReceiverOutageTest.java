@@ -2,14 +2,14 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.ops.Main;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.cluster.Await;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.concurrent.atomic.AtomicBoolean;

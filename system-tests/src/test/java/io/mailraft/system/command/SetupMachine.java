@@ -2,10 +2,10 @@ package io.mailraft.system.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeLauncher;
 import io.mailraft.ops.Main;
 import io.mailraft.system.cluster.CommandResult;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeLauncher;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;

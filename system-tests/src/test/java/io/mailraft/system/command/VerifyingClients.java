@@ -3,11 +3,11 @@ package io.mailraft.system.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.cluster.SmtpClientSession.Submitted;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.runtime.tls.Authorities;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.cluster.SmtpClientSession.Submitted;
-import io.mailraft.testkit.cluster.TestMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

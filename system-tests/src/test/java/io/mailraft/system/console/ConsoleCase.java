@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.HttpCalls;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

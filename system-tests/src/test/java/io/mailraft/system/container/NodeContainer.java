@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.google.protobuf.util.JsonFormat;
 import io.mailraft.api.admin.StatusResponse;
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.cluster.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

@@ -2,6 +2,9 @@ package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
@@ -10,10 +13,7 @@ import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.RecordingSink;
 import io.mailraft.system.cluster.ZoneRun;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.ProxyProcess;
+import io.mailraft.testkit.ProxyProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -2,6 +2,8 @@ package io.mailraft.system.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
@@ -10,8 +12,6 @@ import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.ZoneRun;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.SyscallFault;
 import java.time.Duration;
 import java.util.List;

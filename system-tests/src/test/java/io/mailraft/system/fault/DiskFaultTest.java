@@ -2,15 +2,15 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.SyscallFault;
 import java.nio.file.Files;
 import java.time.Duration;

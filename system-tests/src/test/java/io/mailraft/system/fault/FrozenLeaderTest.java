@@ -2,12 +2,12 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
+import io.mailraft.demo.cluster.SmtpClientSession;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.SmtpClientSession;
 import org.junit.jupiter.api.Test;
 
 /** A leader is frozen for longer than its lease and then continues. */

@@ -3,13 +3,13 @@ package io.mailraft.system.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.client.UnreachableException;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.PauseAtFinalDot;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

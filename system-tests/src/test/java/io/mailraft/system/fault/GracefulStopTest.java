@@ -2,14 +2,14 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.RunsAlone;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.UsesThreeNodes;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,16 +2,16 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.PauseAtFinalDot;
 import io.mailraft.system.cluster.UsesThreeNodes;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.cluster.TestMessage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

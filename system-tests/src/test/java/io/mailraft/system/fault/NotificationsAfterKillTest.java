@@ -2,17 +2,17 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
+import io.mailraft.demo.cluster.SmtpClientSession;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.SmtpClientSession;
-import io.mailraft.testkit.cluster.TestMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

@@ -2,15 +2,15 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.NodeDisks;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,12 +2,12 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.ZoneRun;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Set;

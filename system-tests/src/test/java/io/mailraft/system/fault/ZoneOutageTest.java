@@ -2,15 +2,15 @@ package io.mailraft.system.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
 import io.mailraft.system.cluster.ZoneRun;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -2,6 +2,10 @@ package io.mailraft.system.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
@@ -9,10 +13,6 @@ import io.mailraft.system.cluster.HttpCalls;
 import io.mailraft.system.cluster.HttpCalls.Answer;
 import io.mailraft.system.cluster.HttpCalls.Count;
 import io.mailraft.system.overload.InvalidRequests.Body;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.io.IOException;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;

@@ -6,14 +6,14 @@ import static io.mailraft.system.cluster.CommandResult.expectLocal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.NodeStatus;
+import io.mailraft.demo.FreePorts;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeProcess;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.runtime.file.DurableFiles;
 import io.mailraft.system.cluster.ClusterRun;
-import io.mailraft.testkit.FreePorts;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeProcess;
-import io.mailraft.testkit.cluster.TestMessage;
 import io.mailraft.torture.DataFaults;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SmtpSink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

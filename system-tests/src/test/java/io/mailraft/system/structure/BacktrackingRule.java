@@ -47,7 +47,8 @@ final class BacktrackingRule {
           new Exemption("ops.diagnose.TerminalScreen", "reads the output of stty"),
           new Exemption(
               "ops.migration", "reads local settings of Postfix and ZoneMTA in a command"),
-          new Exemption("testkit", "is a tool for tests and the demo, not part of a node"),
+          new Exemption("demo", "is a tool for the demo and for tests, not part of a node"),
+          new Exemption("testkit", "is a tool for tests, not part of a node"),
           new Exemption("torture", "is a tool for tests, not part of a node"));
 
   /** Beginnings of the names of types that use the JDK's expressions. */

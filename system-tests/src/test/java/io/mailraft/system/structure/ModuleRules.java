@@ -132,9 +132,10 @@ final class ModuleRules {
               feedback.unsubscribe admin admin.audit admin.check admin.diagnose admin.document
               admin.log admin.metrics admin.server admin.watchdog
               """),
-          new Imports("testkit", "api.."),
-          new Imports("ops", "api.. runtime.. config.. testkit.."),
-          new Imports("torture", "api.. testkit.."));
+          new Imports("demo", "api.."),
+          new Imports("testkit", "demo.."),
+          new Imports("ops", "api.. runtime.. config.. demo.."),
+          new Imports("torture", "api.. demo.. testkit.."));
 
   private static final List<LibraryOwner> LIBRARY_OWNERS =
       List.of(
@@ -175,7 +176,7 @@ final class ModuleRules {
     return noClasses()
         .that()
         .resideInAnyPackage(
-            Stream.of("api", "config", "ops", "testkit")
+            Stream.of("api", "config", "demo", "ops")
                 .map(module -> root + "." + module + "..")
                 .toArray(String[]::new))
         .should()

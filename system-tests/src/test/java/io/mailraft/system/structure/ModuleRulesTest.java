@@ -154,7 +154,7 @@ final class ModuleRulesTest {
         .anyMatch(text -> text.contains("delivery.ImportsQueue") && text.contains("queue.Shard"))
         .anyMatch(text -> text.contains("node.ImportsOps") && text.contains("ops.Console"))
         .anyMatch(text -> text.contains("util.Unspecific"))
-        .noneMatch(text -> text.contains("ops.ImportsTestkit"))
+        .anyMatch(text -> text.contains("ops.ImportsTestkit") && text.contains("testkit.Sink"))
         .noneMatch(text -> text.contains("node.ImportsQueue"));
     assertThat(violations(List.of(ModuleRules.names(SAMPLES)), samples))
         .hasSize(1)

@@ -2,20 +2,20 @@ package io.mailraft.system.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.cluster.Await;
+import io.mailraft.demo.cluster.LoadClient;
+import io.mailraft.demo.cluster.NodeEnvironment;
+import io.mailraft.demo.cluster.NodeLauncher;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
 import io.mailraft.harness.Tier;
 import io.mailraft.system.cluster.ClusterRun;
 import io.mailraft.system.cluster.CommandResult;
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.cluster.Await;
-import io.mailraft.testkit.cluster.LoadClient;
-import io.mailraft.testkit.cluster.NodeEnvironment;
-import io.mailraft.testkit.cluster.NodeLauncher;
-import io.mailraft.testkit.cluster.NodeProcess;
 import io.mailraft.torture.faults.FakeClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,8 +1,8 @@
 package io.mailraft.system.upgrade;
 
 import com.google.protobuf.Message;
+import io.mailraft.demo.cluster.NodeLauncher;
 import io.mailraft.queue.raft.Formats;
-import io.mailraft.testkit.cluster.NodeLauncher;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.mailraft.torture.application;
 
+import io.mailraft.testkit.ProxyProcess;
 import io.mailraft.testkit.WebhookReceiver;
-import io.mailraft.testkit.cluster.ProxyProcess;
 import io.mailraft.torture.check.MailKind;
 import io.mailraft.torture.check.OutcomeLedger;
 import io.mailraft.torture.check.Violations;

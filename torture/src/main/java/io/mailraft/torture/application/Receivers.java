@@ -1,9 +1,9 @@
 package io.mailraft.torture.application;
 
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SessionPoint;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SessionPoint;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SmtpSink;
 import io.mailraft.torture.check.Check;
 import io.mailraft.torture.check.MailKind;
 import io.mailraft.torture.check.MailRecord;

@@ -1,6 +1,6 @@
 package io.mailraft.torture.check;
 
-import io.mailraft.testkit.cluster.NodeProcess;
+import io.mailraft.demo.cluster.NodeProcess;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

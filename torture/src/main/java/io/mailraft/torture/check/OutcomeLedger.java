@@ -1,7 +1,7 @@
 package io.mailraft.torture.check;
 
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.TestMessage;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * Ledger of a run: submitted messages, accepted messages, and the final outcomes of each delivery
  * at the sink. A final outcome is a delivery or a permanent rejection.
  *
- * <p>Unlike {@link io.mailraft.testkit.cluster.DeliveryLedger}, this ledger records permanent
+ * <p>Unlike {@link io.mailraft.demo.cluster.DeliveryLedger}, this ledger records permanent
  * rejections, replies that the sink did not send, and disruptions that last for some time.
  *
  * <p>If a delivery has more than one outcome, each additional outcome needs a cause. A cause is a

@@ -2,10 +2,10 @@ package io.mailraft.torture.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mailraft.demo.cluster.LocalCluster;
+import io.mailraft.demo.cluster.NodeProcess;
 import io.mailraft.harness.Needs;
 import io.mailraft.harness.Prerequisite;
-import io.mailraft.testkit.cluster.LocalCluster;
-import io.mailraft.testkit.cluster.NodeProcess;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.mailraft.torture.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.TestMessage;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.TestMessage;
 import io.mailraft.torture.MessageGenerator;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -8,11 +8,11 @@ import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.tls.PolicyHost;
 import io.mailraft.delivery.tls.StsPolicyStore;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.TestAuthority;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.TestAuthority;
 import org.junit.jupiter.api.Test;
 
 /** A policy host of MTA-STS that does not complete its answer. */

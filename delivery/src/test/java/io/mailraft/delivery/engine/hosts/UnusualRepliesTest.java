@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
-import io.mailraft.testkit.FakeDnsServer;
-import io.mailraft.testkit.SessionStage;
-import io.mailraft.testkit.SinkAction;
-import io.mailraft.testkit.SinkScript;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.FakeDnsServer;
+import io.mailraft.demo.SessionStage;
+import io.mailraft.demo.SinkAction;
+import io.mailraft.demo.SinkScript;
+import io.mailraft.demo.SmtpSink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.mailraft.delivery.engine.rig;
 
 import io.mailraft.delivery.Outcome;
-import io.mailraft.testkit.SmtpSink;
+import io.mailraft.demo.SmtpSink;
 import java.io.Closeable;
 import java.io.FileInputStream;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.demo.PeerCertificate;
+import io.mailraft.demo.TestAuthority;
 import io.mailraft.queue.store.StoreException;
-import io.mailraft.testkit.PeerCertificate;
-import io.mailraft.testkit.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;

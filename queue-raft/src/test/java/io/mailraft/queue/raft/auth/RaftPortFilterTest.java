@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.node.PeerCertificateFiles;
+import io.mailraft.demo.PeerCertificate;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.LedgerStateMachine;
 import io.mailraft.queue.raft.SnapshotsTest;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.store.AppliedPosition;
-import io.mailraft.testkit.PeerCertificate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.config.value.HostPort;
+import io.mailraft.demo.FreePorts;
 import io.mailraft.harness.InTier;
 import io.mailraft.harness.Tier;
 import io.mailraft.queue.raft.RaftGroupHandle;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.group.GroupReplica;
-import io.mailraft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

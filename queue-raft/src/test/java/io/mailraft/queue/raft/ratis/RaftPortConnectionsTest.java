@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mailraft.testkit.PeerCertificate;
-import io.mailraft.testkit.cluster.Await;
+import io.mailraft.demo.PeerCertificate;
+import io.mailraft.demo.cluster.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;

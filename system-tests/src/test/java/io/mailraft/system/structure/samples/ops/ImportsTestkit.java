@@ -2,5 +2,5 @@ package io.mailraft.system.structure.samples.ops;
 
 import io.mailraft.system.structure.samples.testkit.Sink;
 
-/** Sample of an allowed import. */
+/** Sample of a forbidden import. */
 record ImportsTestkit(Sink sink) {}
