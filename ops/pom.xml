@@ -152,6 +152,21 @@
                         <ignoreClass>android.annotation.*</ignoreClass>
                       </ignoreClasses>
                     </banDuplicateClasses>
+                    <!-- The packages contain all dependencies of this module, except those of its tests. -->
+                    <bannedDependencies>
+                      <excludes>
+                        <exclude>io.mailraft:mailraft-harness</exclude>
+                        <exclude>io.mailraft:mailraft-testkit</exclude>
+                        <exclude>io.mailraft:mailraft-torture</exclude>
+                        <exclude>io.mailraft:*:*:test-jar</exclude>
+                        <exclude>org.assertj</exclude>
+                        <exclude>org.junit*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>*:*:*:*:test</include>
+                      </includes>
+                      <message>Code for tests would be in the packages. Give this dependency the scope "test".</message>
+                    </bannedDependencies>
                   </rules>
                 </configuration>
               </execution>

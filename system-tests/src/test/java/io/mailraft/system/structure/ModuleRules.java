@@ -15,7 +15,10 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import java.lang.invoke.MethodHandles;
 import java.net.http.HttpClient;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -307,6 +310,34 @@ final class ModuleRules {
         .stream()
         .filter(count -> count.getValue() > limit)
         .map(count -> count.getKey() + " has " + count.getValue() + " classes")
+        .toList();
+  }
+
+  /** Returns the classes of a package that neither commands nor its own programs need. */
+  static List<String> unneededByProduct(String root, String name, JavaClasses classes) {
+    DescribedPredicate<JavaClass> isInside = resideInAPackage(root + "." + name + "..");
+    Set<JavaClass> needed = new HashSet<>();
+    Deque<JavaClass> open = new ArrayDeque<>();
+    classes.stream()
+        .filter(type ->
+            isInside.test(type)
+                ? type.tryGetMethod("main", String[].class).isPresent()
+                : type.getPackageName().startsWith(root + ".ops"))
+        .forEach(open::add);
+    while (!open.isEmpty()) {
+      JavaClass type = open.remove();
+      if (needed.add(type)) {
+        type.getDirectDependenciesFromSelf().stream()
+            .map(Dependency::getTargetClass)
+            .filter(isInside)
+            .forEach(open::add);
+      }
+    }
+    return classes.stream()
+        .filter(isInside)
+        .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+        .filter(type -> !needed.contains(type))
+        .map(JavaClass::getSimpleName)
         .toList();
   }
 

@@ -69,6 +69,14 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void the_module_demo_has_no_fixture_that_only_tests_need() {
+    assertThat(ModuleRules.unneededByProduct(ROOT, "demo", PROGRAM))
+        .as("classes that belong in testkit")
+        .isEmpty();
+    assertThat(ModuleRules.unneededByProduct(ROOT, "testkit", PROGRAM)).contains("PostfixProcess");
+  }
+
+  @Test
   void addresses_and_domains_are_not_compared_with_the_case_folding_of_unicode() {
     assertThat(violations(List.of(ModuleRules.asciiCase(ROOT)), PROGRAM)).isEmpty();
   }
