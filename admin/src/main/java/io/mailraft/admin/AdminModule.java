@@ -22,6 +22,7 @@ import io.mailraft.admin.domain.DomainEndpoints;
 import io.mailraft.admin.domain.DomainService;
 import io.mailraft.admin.domain.DomainViews;
 import io.mailraft.admin.http.AdminJsonApi;
+import io.mailraft.admin.problem.ProblemFinder;
 import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TestMessages;
 import io.mailraft.admin.traffic.TrafficService;
@@ -182,9 +183,8 @@ public final class AdminModule {
             queue,
             delivery,
             context.router(),
-            webhooks,
-            domainMonitor,
-            this::problems,
+            new ProblemFinder(queue, webhooks, domainMonitor, this::problems, context.clock())
+                ::find,
             new TestMessages(
                 context.config(),
                 uploads,

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Sites to which the cluster delivers. */
-final class SiteList {
+public final class SiteList {
   private static final Duration RECENT = Duration.ofMinutes(10);
   private static final int LIMIT_DEFAULT = 50;
   private static final int LIMIT_MAX = 1_000;
@@ -32,7 +32,7 @@ final class SiteList {
   /**
    * @param clock wall clock, because the results have times of the log
    */
-  SiteList(QueueStatus queue, NodeQuestions nodes, InstantSource clock) {
+  public SiteList(QueueStatus queue, NodeQuestions nodes, InstantSource clock) {
     this.queue = queue;
     this.nodes = nodes;
     this.clock = clock;
@@ -45,7 +45,7 @@ final class SiteList {
    *
    * @param recent time of the results
    */
-  List<SiteView> views(NodeQuestions.Answers answers, String zone, Duration recent) {
+  public List<SiteView> views(NodeQuestions.Answers answers, String zone, Duration recent) {
     Map<ZoneName, SiteView> views = new HashMap<>();
     Map<ZoneName, SiteView> byHost = new HashMap<>();
     answers

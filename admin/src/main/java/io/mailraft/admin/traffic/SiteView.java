@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 
 /** Mail of a zone to a site: the states of all nodes, and the recent results. */
-final class SiteView {
+public final class SiteView {
   private final String zone;
   private final String name;
   private final Set<String> hosts = new TreeSet<>();
@@ -40,15 +40,15 @@ final class SiteView {
     hosts.add(some.host());
   }
 
-  String zone() {
+  public String zone() {
     return zone;
   }
 
-  String name() {
+  public String name() {
     return name;
   }
 
-  Set<String> hosts() {
+  public Set<String> hosts() {
     return hosts;
   }
 
@@ -64,7 +64,7 @@ final class SiteView {
     return hasResults() || connections() > 0 || waiting() > 0;
   }
 
-  boolean hasResults() {
+  public boolean hasResults() {
     return !results.isEmpty();
   }
 
@@ -72,7 +72,7 @@ final class SiteView {
     return states.stream().mapToInt(SiteState::getConnections).sum();
   }
 
-  int waiting() {
+  public int waiting() {
     return states.stream().mapToInt(SiteState::getWaiting).sum();
   }
 
@@ -81,7 +81,7 @@ final class SiteView {
   }
 
   /** Returns the refusals of the last hour, by category. */
-  Map<ReplyCategory, Long> refusals() {
+  public Map<ReplyCategory, Long> refusals() {
     Map<ReplyCategory, Long> sum = new EnumMap<>(ReplyCategory.class);
     results.forEach(some ->
         some.categories().forEach((category, count) -> sum.merge(category, count, Long::sum)));
@@ -89,7 +89,7 @@ final class SiteView {
   }
 
   /** Returns the newest refusal; empty if there was none. */
-  String lastRefusal() {
+  public String lastRefusal() {
     return results.stream()
         .filter(some -> !some.lastRefusal().isEmpty())
         .max(Comparator.comparingLong(HostResults::lastMillis))

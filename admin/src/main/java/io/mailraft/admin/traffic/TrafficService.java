@@ -6,29 +6,25 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.call.Caller;
+import io.mailraft.admin.call.ErrorStatus.Handler;
 import io.mailraft.admin.call.NodeQuestions;
-import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.api.admin.GetTrafficRequest;
 import io.mailraft.api.admin.GetTrafficResponse;
 import io.mailraft.api.admin.ListProblemsRequest;
 import io.mailraft.api.admin.ListProblemsResponse;
 import io.mailraft.api.admin.ListReceiversRequest;
 import io.mailraft.api.admin.ListReceiversResponse;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.SendTestMessageRequest;
 import io.mailraft.api.admin.SendTestMessageResponse;
 import io.mailraft.api.admin.TraceLine;
 import io.mailraft.api.admin.TraceRequest;
 import io.mailraft.api.admin.TrafficGrpc;
 import io.mailraft.delivery.engine.DeliveryEngine;
-import io.mailraft.feedback.webhook.WebhookControl;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.router.Router;
 import io.mailraft.security.account.Account;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** gRPC service for rates, sites, problems, test messages and traces. */
@@ -36,28 +32,25 @@ public final class TrafficService extends TrafficGrpc.TrafficImplBase {
   private final QueueAdministration queue;
   private final TrafficRates rates;
   private final SiteList sites;
-  private final ProblemFinder problems;
+  private final Handler<ListProblemsResponse> problems;
   private final TestMessages messages;
   private final TraceReader traces;
 
   /**
-   * @param health returns the findings of the health checks of all nodes, and the notices
    * @param clock wall clock
    */
   public TrafficService(
       QueueAdministration queue,
       DeliveryEngine delivery,
       Supplier<Router> router,
-      WebhookControl webhooks,
-      DomainMonitor domains,
-      Function<NodeQuestions.Answers, List<Problem>> health,
+      Handler<ListProblemsResponse> problems,
       TestMessages messages,
       InstantSource clock) {
     this.queue = queue;
     NodeQuestions nodes = new NodeQuestions(queue);
     this.sites = new SiteList(queue, nodes, clock);
     this.rates = new TrafficRates(queue, nodes, sites, clock);
-    this.problems = new ProblemFinder(queue, nodes, sites, webhooks, domains, health, clock);
+    this.problems = problems;
     this.messages = messages;
     this.traces = new TraceReader(queue, nodes, delivery, router);
   }
@@ -86,7 +79,7 @@ public final class TrafficService extends TrafficGrpc.TrafficImplBase {
   @Override
   public void listProblems(
       ListProblemsRequest request, StreamObserver<ListProblemsResponse> observer) {
-    respond(observer, problems::find);
+    respond(observer, problems);
   }
 
   @Override

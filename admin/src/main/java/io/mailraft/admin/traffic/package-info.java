@@ -5,9 +5,7 @@
  *
  * The results of deliveries come from {@code TrafficHistory}, which every node has. Connections and
  * waiting mail are known only to the node that delivers, so {@link
- * io.mailraft.admin.call.NodeQuestions} asks all nodes. {@link
- * io.mailraft.admin.traffic.ProblemFinder} has no state of its own: it reads what {@code status},
- * {@code /readyz} and the metrics use.
+ * io.mailraft.admin.call.NodeQuestions} asks all nodes.
  *
  * <h2>Threads</h2>
  *

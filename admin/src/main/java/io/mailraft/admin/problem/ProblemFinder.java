@@ -1,9 +1,11 @@
-package io.mailraft.admin.traffic;
+package io.mailraft.admin.problem;
 
 import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.call.NodeQuestions;
 import io.mailraft.admin.check.DomainMonitor;
 import io.mailraft.admin.diagnose.WaitingReasons;
+import io.mailraft.admin.traffic.SiteList;
+import io.mailraft.admin.traffic.SiteView;
 import io.mailraft.api.actions.StoredSenderAction;
 import io.mailraft.api.admin.AutomaticAction;
 import io.mailraft.api.admin.ListProblemsResponse;
@@ -64,7 +66,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds what prevents or delays mail now. */
-final class ProblemFinder {
+public final class ProblemFinder {
   private static final String CRITICAL = "critical";
   private static final String WARNING = "warning";
   private static final String INFO = "info";
@@ -129,10 +131,8 @@ final class ProblemFinder {
    * @param health returns the findings of the health checks of all nodes, and the notices
    * @param clock wall clock, because the results have times of the log
    */
-  ProblemFinder(
+  public ProblemFinder(
       QueueAdministration queue,
-      NodeQuestions nodes,
-      SiteList sites,
       WebhookControl webhooks,
       DomainMonitor domains,
       Function<NodeQuestions.Answers, List<Problem>> health,
@@ -141,8 +141,8 @@ final class ProblemFinder {
     WaitingReasons reasons = new WaitingReasons(queue);
     this.standstills = new Standstills(queue, reasons);
     this.verdict = new FlowVerdict(queue, reasons, clock);
-    this.nodes = nodes;
-    this.sites = sites;
+    this.nodes = new NodeQuestions(queue);
+    this.sites = new SiteList(queue, nodes, clock);
     this.webhooks = webhooks;
     this.domains = domains;
     this.health = health;
@@ -150,7 +150,7 @@ final class ProblemFinder {
   }
 
   /** Returns the problems, the most harmful ones first. */
-  ListProblemsResponse find() throws InterruptedException {
+  public ListProblemsResponse find() throws InterruptedException {
     NodeQuestions.Answers answers = nodes.sites("", ANSWER_TIMEOUT);
     SearchGaps gaps = new SearchGaps();
     Optional<QueueTally> recent = tally();

@@ -1,4 +1,4 @@
-package io.mailraft.admin.traffic;
+package io.mailraft.admin.problem;
 
 import io.mailraft.admin.diagnose.WaitingReasons;
 import io.mailraft.api.admin.MailFlow;

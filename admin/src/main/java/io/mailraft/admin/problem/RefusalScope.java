@@ -1,4 +1,4 @@
-package io.mailraft.admin.traffic;
+package io.mailraft.admin.problem;
 
 import com.google.common.base.Ascii;
 import io.mailraft.api.admin.Problem;

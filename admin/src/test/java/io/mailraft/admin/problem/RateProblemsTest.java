@@ -1,4 +1,4 @@
-package io.mailraft.admin.traffic;
+package io.mailraft.admin.problem;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.mailraft.admin.traffic;
+package io.mailraft.admin.problem;
 
 import io.mailraft.api.admin.Problem;
 import io.mailraft.api.log.ReplyCategory;

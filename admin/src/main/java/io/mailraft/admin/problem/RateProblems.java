@@ -1,4 +1,4 @@
-package io.mailraft.admin.traffic;
+package io.mailraft.admin.problem;
 
 import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.GetStatisticsRequest;
