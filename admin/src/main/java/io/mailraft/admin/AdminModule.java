@@ -4,8 +4,8 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.mailraft.admin.account.AccountChanges;
 import io.mailraft.admin.account.AccountRemovals;
 import io.mailraft.admin.audit.AuditEntries;
-import io.mailraft.admin.call.HealthProblems;
 import io.mailraft.admin.call.NodeQuestions;
+import io.mailraft.admin.call.ProblemMessages;
 import io.mailraft.admin.check.DeliveryProbes;
 import io.mailraft.admin.check.DomainCheck;
 import io.mailraft.admin.check.DomainMonitor;
@@ -26,7 +26,6 @@ import io.mailraft.admin.problem.ProblemFinder;
 import io.mailraft.admin.traffic.StatisticsService;
 import io.mailraft.admin.traffic.TestMessages;
 import io.mailraft.admin.traffic.TrafficService;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.config.problem.Setting;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.feedback.FeedbackModule;
@@ -42,9 +41,9 @@ import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.queue.Queue;
 import io.mailraft.queue.submit.MessageSubmission;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.security.SecurityModule;
 import io.mailraft.security.acme.AcmeOrders;
 import io.mailraft.security.auth.Authenticator;
@@ -199,7 +198,6 @@ public final class AdminModule {
             new ClusterService(
                 context.config(),
                 this::notices,
-                clusterNotices,
                 version,
                 queue,
                 context.router(),
@@ -263,18 +261,16 @@ public final class AdminModule {
   private List<String> notices() {
     List<String> notices = new ArrayList<>(nodeNotices().reversed());
     notices.addAll(webhooks.problems());
+    clusterNotices.problems().forEach(problem -> notices.add(problem.text()));
     return notices;
   }
 
   /** Returns the findings of the health checks of all nodes, and the notices as problems. */
   private List<Problem> problems(NodeQuestions.Answers answers) {
+    List<Problem> own = context.health().problems();
+    boolean namesNodes = queue.members().present().size() > 1;
     List<Problem> problems =
-        new ArrayList<>(
-            HealthProblems.merge(
-                context.node(),
-                context.health().problems(),
-                answers.sites(),
-                queue.members().present().size() > 1));
+        new ArrayList<>(ProblemMessages.merge(context.node(), own, answers.sites(), namesNodes));
     problems.addAll(clusterNotices.problems());
     nodeNotices().forEach(notice -> problems.add(ClusterNotices.problem(notice)));
     return problems;
@@ -297,13 +293,11 @@ public final class AdminModule {
         .ifPresent(findings::add);
   }
 
-  private static HealthProblem fileProblem(String text, String error) {
-    return HealthProblem.ofNode(
-        Kind.FILE,
-        Severity.WARNING,
-        text,
-        error,
-        "check the free space and the permissions of the directory; the node tries again by itself");
+  private static Problem fileProblem(String text, String error) {
+    return Problem.ofNode(Kind.FILE, Severity.WARNING, text)
+        .withCause(error)
+        .withRemedy(
+            "check the free space and the permissions of the directory; the node tries again by itself");
   }
 
   /** Registers the calls of this module and of the ingress with the server of the HTTP listener. */

@@ -6,9 +6,9 @@ import io.mailraft.queue.control.Namespace;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.security.domain.DomainStore;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -90,8 +90,7 @@ final class BackupHistory {
   /**
    * @param firstKey creation of an early DKIM key, which only a backup can restore
    */
-  static Optional<HealthProblem> problem(
-      List<Instant> times, Optional<Instant> firstKey, Instant now) {
+  static Optional<Problem> problem(List<Instant> times, Optional<Instant> firstKey, Instant now) {
     if (times.size() >= SCHEDULE_DAYS_MIN) {
       List<Duration> intervals =
           IntStream.range(1, times.size())
@@ -102,21 +101,18 @@ final class BackupHistory {
       return Optional.of(times.getLast())
           .filter(last -> last.plus(limit).isBefore(now))
           .map(last ->
-              HealthProblem.ofCluster(
-                  Kind.BACKUP,
-                  Severity.WARNING,
-                  "A backup is overdue: the last one is from " + last,
-                  "earlier backups were made more often",
-                  "run \"mailraft backup DIRECTORY\", and repair the job that runs it"));
+              Problem.warning(Kind.BACKUP, "A backup is overdue: the last one is from " + last)
+                  .withCause("earlier backups were made more often")
+                  .withRemedy(
+                      "run \"mailraft backup DIRECTORY\", and repair the job that runs it"));
     }
+    String text =
+        times.isEmpty() ? "No backup has been made" : "The last backup is from " + times.getLast();
     return (times.isEmpty() ? firstKey : Optional.of(times.getLast()))
         .filter(since -> since.plus(UNSAVED_MAX).isBefore(now))
-        .map(since ->
-            HealthProblem.ofCluster(
-                Kind.BACKUP,
-                Severity.INFO,
-                times.isEmpty() ? "No backup has been made" : "The last backup is from " + since,
-                "accounts, DKIM keys and the suppression list are lost with the disks",
-                "run \"mailraft backup DIRECTORY\" each day"));
+        .map(_ ->
+            Problem.of(Kind.BACKUP, Severity.INFO, text)
+                .withCause("accounts, DKIM keys and the suppression list are lost with the disks")
+                .withRemedy("run \"mailraft backup DIRECTORY\" each day"));
   }
 }

@@ -5,7 +5,6 @@ import static io.mailraft.admin.call.ErrorStatus.respond;
 import io.grpc.stub.StreamObserver;
 import io.mailraft.admin.call.ActionMessages;
 import io.mailraft.admin.diagnose.QuotaRpc;
-import io.mailraft.admin.document.ClusterNotices;
 import io.mailraft.api.admin.CheckStopRequest;
 import io.mailraft.api.admin.CheckStopResponse;
 import io.mailraft.api.admin.ClusterGrpc;
@@ -62,7 +61,6 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private final MailraftConfig config;
   private final Supplier<List<String>> notices;
-  private final ClusterNotices clusterNotices;
   private final String version;
   private final QueueAdministration queue;
   private final Supplier<Router> router;
@@ -73,15 +71,13 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /**
    * Creates the service of a node.
    *
-   * @param notices returns what operators should know about this node and the webhooks
-   * @param clusterNotices what operators should know about the cluster
+   * @param notices returns what operators should know about this node, the webhooks and the cluster
    * @param router router that the listeners use at present
    * @param dnssec whether the DNS answers of this node are authenticated
    */
   ClusterService(
       MailraftConfig config,
       Supplier<List<String>> notices,
-      ClusterNotices clusterNotices,
       String version,
       QueueAdministration queue,
       Supplier<Router> router,
@@ -90,7 +86,6 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     this.accounts = accounts;
     this.config = config;
     this.notices = notices;
-    this.clusterNotices = clusterNotices;
     this.version = version;
     this.queue = queue;
     this.router = router;
@@ -138,7 +133,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             status.addSuspensions(SuspensionRpcs.message(target, suspension)));
     queue.actions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
     queue.senderActions().active().forEach(action -> status.addActions(ActionMessages.of(action)));
-    status.addAllNotices(notices.get()).addAllNotices(clusterNotices.list());
+    status.addAllNotices(notices.get());
     status.setDocumentVersion(queue.documents().present().version());
     queue
         .documentConfirmation()

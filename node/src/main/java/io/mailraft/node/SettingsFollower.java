@@ -12,9 +12,9 @@ import io.mailraft.config.problem.Setting;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthChecks;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.security.auth.FileWatcher;
@@ -83,12 +83,10 @@ final class SettingsFollower {
     }
     for (IneffectiveSetting setting : ineffective()) {
       findings.add(
-          HealthProblem.ofNode(
-              Kind.FILE,
-              Severity.WARNING,
-              "A setting has no effect: " + setting.subject(),
-              setting.reason(),
-              setting.remedy()));
+          Problem.ofNode(
+                  Kind.FILE, Severity.WARNING, "A setting has no effect: " + setting.subject())
+              .withCause(setting.reason())
+              .withRemedy(setting.remedy()));
     }
   }
 
@@ -159,13 +157,10 @@ final class SettingsFollower {
     };
   }
 
-  private HealthProblem needsRestart(String subject, String changes) {
-    return HealthProblem.ofNode(
-        Kind.FILE,
-        Severity.INFO,
-        subject + " need a restart",
-        "not in force yet: " + changes,
-        "undo the change, or " + restart);
+  private Problem needsRestart(String subject, String changes) {
+    return Problem.ofNode(Kind.FILE, Severity.INFO, subject + " need a restart")
+        .withCause("not in force yet: " + changes)
+        .withRemedy("undo the change, or " + restart);
   }
 
   /** Applies what it can. Returns whether all settings are in force. */

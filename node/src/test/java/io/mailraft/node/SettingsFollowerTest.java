@@ -11,7 +11,7 @@ import io.mailraft.demo.PeerCertificate;
 import io.mailraft.demo.cluster.Await;
 import io.mailraft.runtime.health.Findings;
 import io.mailraft.runtime.health.HealthChecks;
-import io.mailraft.runtime.health.HealthProblem;
+import io.mailraft.runtime.health.Problem;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class SettingsFollowerTest {
 
   @TempDir private Path directory;
 
-  private static List<HealthProblem> problems(SettingsFollower follower) {
+  private static List<Problem> problems(SettingsFollower follower) {
     Findings findings = new Findings(Instant.EPOCH);
     follower.check(findings);
     return findings.problems();
@@ -82,7 +82,7 @@ class SettingsFollowerTest {
       joined.complete(null);
       Await.until(TIMEOUT, "the change is a problem", () -> !problems(follower).isEmpty());
       assertThat(problems(follower))
-          .extracting(HealthProblem::cause)
+          .extracting(Problem::cause)
           .containsExactly("not in force yet: log.subjects");
       Files.writeString(settings, "{}\n");
       Await.until(TIMEOUT, "the problem has ended", () -> problems(follower).isEmpty());
@@ -131,7 +131,7 @@ class SettingsFollowerTest {
             Findings findings = new Findings(Instant.EPOCH);
             check.check(findings);
             return findings.problems().stream()
-                .anyMatch(problem -> problem.severity() == HealthProblem.Severity.INFO);
+                .anyMatch(problem -> problem.severity() == Problem.Severity.INFO);
           });
       assertThat(problems(follower)).isEmpty();
     }

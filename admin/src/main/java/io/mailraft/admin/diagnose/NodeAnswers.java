@@ -1,6 +1,6 @@
 package io.mailraft.admin.diagnose;
 
-import io.mailraft.admin.call.HealthProblems;
+import io.mailraft.admin.call.ProblemMessages;
 import io.mailraft.api.link.ClaimsAnswer;
 import io.mailraft.api.link.LogQuestion;
 import io.mailraft.api.link.NodeAnswer;
@@ -123,7 +123,7 @@ public final class NodeAnswers {
                         .forEach(report -> sites.add(new ZoneSite(name, report)))));
     return SitesAnswer.newBuilder()
         .setNotReady(queue.notReadyReason().orElse(""))
-        .addAllProblems(HealthProblems.ofNode(checks.problems()))
+        .addAllProblems(ProblemMessages.ofNode(checks.problems()))
         .addAllSites(
             sites.stream()
                 .sorted(

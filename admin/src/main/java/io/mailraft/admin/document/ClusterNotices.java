@@ -1,6 +1,5 @@
 package io.mailraft.admin.document;
 
-import io.mailraft.api.admin.Problem;
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.NodeAssignment;
@@ -8,6 +7,9 @@ import io.mailraft.queue.grants.SlotSpacing;
 import io.mailraft.queue.operation.ClusterMembers;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.queue.traffic.TrafficHistory.Minute;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.security.account.Account;
 import java.time.Instant;
@@ -40,29 +42,15 @@ public final class ClusterNotices {
     this.queue = queue;
   }
 
-  /** Returns the present notices. */
-  public List<String> list() {
-    return problems().stream().map(Problem::getText).toList();
-  }
-
   /** Returns the present notices as problems. Those that have an alert rule are warnings. */
   public List<Problem> problems() {
     List<Problem> all = new ArrayList<>();
-    queue
-        .refusedZones()
-        .forEach((zone, reply) ->
-            all.add(
-                warning(
-                    "the next hop of zone %s accepts no mail, so the mail waits: %s"
-                        .formatted(zone, reply),
-                    "check that the host can be reached, and your account there; then run "
-                        + ShellCommand.inQuotes(
-                            "mailraft message retry --zone %s --reason TEXT", zone))));
+    queue.refusedZones().forEach((zone, reply) -> all.add(refusedZone(zone, reply)));
     for (String setting : queue.health().unequalSettings()) {
       all.add(
-          warning(
-              setting,
-              "set the same value on all nodes, and restart those that you change, one at a time"));
+          Problem.warning(Kind.NOTICE, setting)
+              .withRemedy(
+                  "set the same value on all nodes, and restart those that you change, one at a time"));
     }
     recommendations().forEach(notice -> all.add(problem(notice)));
     return all;
@@ -70,11 +58,15 @@ public final class ClusterNotices {
 
   /** Returns a notice as a problem with the severity {@code info}. */
   public static Problem problem(String notice) {
-    return Problem.newBuilder().setSeverity("info").setKind("notice").setText(notice).build();
+    return Problem.of(Kind.NOTICE, Severity.INFO, notice);
   }
 
-  private static Problem warning(String notice, String remedy) {
-    return problem(notice).toBuilder().setSeverity("warning").setRemedy(remedy).build();
+  private static Problem refusedZone(String zone, String reply) {
+    String text = "the next hop of zone " + zone + " accepts no mail, so the mail waits: " + reply;
+    String retry = ShellCommand.inQuotes("mailraft message retry --zone %s --reason TEXT", zone);
+    return Problem.warning(Kind.NOTICE, text)
+        .withRemedy(
+            "check that the host can be reached, and your account there; then run " + retry);
   }
 
   private List<String> recommendations() {

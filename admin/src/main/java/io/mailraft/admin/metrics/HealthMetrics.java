@@ -2,17 +2,22 @@ package io.mailraft.admin.metrics;
 
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.HealthChecks;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Numbers of the problems that health checks have found, and the ends of certificates. */
 public final class HealthMetrics {
+  /** Kinds that health checks find. Each has an alert rule. */
+  private static final List<Kind> CHECKED =
+      List.of(Kind.CERTIFICATE, Kind.CREDENTIAL, Kind.FILE, Kind.DNS_RECORD, Kind.BACKUP);
+
   private final HealthChecks checks;
   private final MultiGauge ends;
   private Map<Tags, Long> registered = Map.of();
@@ -20,7 +25,7 @@ public final class HealthMetrics {
   /** Registers the metrics. */
   public HealthMetrics(MeterRegistry registry, HealthChecks checks) {
     this.checks = checks;
-    for (Kind kind : Kind.values()) {
+    for (Kind kind : CHECKED) {
       for (Severity severity : Severity.values()) {
         Gauge.builder(
                 "mailraft.problems",
@@ -44,7 +49,8 @@ public final class HealthMetrics {
   public void followExpiries() {
     Map<Tags, Long> current = new HashMap<>();
     for (Expiry expiry : checks.expiries()) {
-      current.merge(Tags.of("subject", expiry.subject()), expiry.end().getEpochSecond(), Math::min);
+      Tags subject = Tags.of("subject", expiry.outside().text());
+      current.merge(subject, expiry.end().getEpochSecond(), Math::min);
     }
     if (!current.equals(registered)) {
       ends.register(

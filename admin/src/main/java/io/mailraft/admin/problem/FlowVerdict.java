@@ -2,7 +2,6 @@ package io.mailraft.admin.problem;
 
 import io.mailraft.admin.diagnose.WaitingReasons;
 import io.mailraft.api.admin.MailFlow;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.control.Suspension;
@@ -10,6 +9,10 @@ import io.mailraft.queue.control.SuspensionTarget;
 import io.mailraft.queue.query.MessageQuery.State;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.shard.row.DeliveryCounts;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Field;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
@@ -28,12 +31,9 @@ final class FlowVerdict {
 
   private static final Duration REASON_TIMEOUT = Duration.ofMillis(500);
 
-  /** Kinds of problems that stop all mail if they are critical. */
-  private static final Set<String> STOPS =
-      Set.of("no-majority", "shard-out", "node-sick", "restore");
-
   /** Kinds of problems that delay mail without counting it. */
-  private static final Set<String> UNCOUNTED = Set.of("source-blocked", "warm-up", "shard-out");
+  private static final Set<Kind> UNCOUNTED =
+      Set.of(Kind.SOURCE_BLOCKED, Kind.WARM_UP, Kind.SHARD_OUT);
 
   /** Phases in which a delivery waits for the end of an obstacle, and not for its turn. */
   private static final Set<String> OBSTACLES =
@@ -68,11 +68,11 @@ final class FlowVerdict {
   MailFlow of(List<Problem> problems, Optional<QueueTally> tally) {
     Set<String> openZones = openZones();
     List<Problem> stops = problems.stream().filter(each -> stopsAll(each, openZones)).toList();
-    if (stops.size() > 1 && stops.stream().allMatch(each -> each.getKind().equals("suspended"))) {
+    if (stops.size() > 1 && stops.stream().allMatch(each -> each.kind() == Kind.SUSPENDED)) {
       return stopped("Delivery is suspended for all zones");
     }
     if (!stops.isEmpty()) {
-      return stopped(stops.getFirst().getText());
+      return stopped(stops.getFirst().text());
     }
     DeliveryCounts mail =
         queue.zones().values().stream().reduce(DeliveryCounts.ZERO, DeliveryCounts::plus);
@@ -90,7 +90,7 @@ final class FlowVerdict {
       return flow("flowing", "Mail is flowing", "");
     }
     if (delay.isPresent()) {
-      return stopped(delay.get().getText());
+      return stopped(delay.get().text());
     }
     if (due > 0) {
       return ofDueMail(tally.flatMap(this::reason));
@@ -117,18 +117,19 @@ final class FlowVerdict {
   }
 
   private static boolean stopsAll(Problem problem, Set<String> openZones) {
-    return switch (problem.getKind()) {
-      case "election" -> true;
-      case "suspended", "zone-unserved" -> openZones.isEmpty() && !problem.getZone().isEmpty();
-      default -> STOPS.contains(problem.getKind()) && problem.getSeverity().equals("critical");
+    return switch (problem.kind()) {
+      case ELECTION -> true;
+      case SUSPENDED, ZONE_UNSERVED -> openZones.isEmpty() && !problem.get(Field.ZONE).isEmpty();
+      case NO_MAJORITY, SHARD_OUT, NODE_SICK, RESTORE -> problem.severity() == Severity.CRITICAL;
+      default -> false;
     };
   }
 
   private static boolean delays(Problem problem, DeliveryCounts mail) {
-    return !problem.getSeverity().equals("info")
-        && (problem.getDeliveries() > 0
+    return problem.severity() != Severity.INFO
+        && (problem.deliveries() > 0
             ? mail.total() > mail.held()
-            : UNCOUNTED.contains(problem.getKind()) && mail.queued() + mail.claimed() > 0);
+            : UNCOUNTED.contains(problem.kind()) && mail.queued() + mail.claimed() > 0);
   }
 
   private static long lastHoldMillis(Optional<QueueTally> tally) {

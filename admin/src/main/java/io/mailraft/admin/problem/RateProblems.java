@@ -2,12 +2,13 @@ package io.mailraft.admin.problem;
 
 import io.mailraft.api.admin.DeliveryStatistics;
 import io.mailraft.api.admin.GetStatisticsRequest;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.StatisticsRow;
 import io.mailraft.api.admin.StatisticsStep;
 import io.mailraft.queue.QueueAdministration;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.query.ReadMeter;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,6 +33,9 @@ final class RateProblems {
   /** Gmail and Yahoo require less than this rate. */
   private static final Rate COMPLAINTS =
       new Rate(DeliveryStatistics::getComplained, DeliveryStatistics::getDelivered, 0.003, 1_000);
+
+  private static final String REMEDY =
+      "find the sender with \"mailraft stats --by account --since 1d\", and the receiver with --by receiver";
 
   private RateProblems() {}
 
@@ -88,49 +92,37 @@ final class RateProblems {
   static List<Problem> of(StatisticsRow day) {
     DeliveryStatistics sum = day.getSum();
     List<Problem> problems = new ArrayList<>();
-    BOUNCES
-        .excess(day)
-        .map(percent ->
-            problem(
-                "bounce-rate",
-                String.format(
-                    Locale.ROOT, "%.0f %% of the mail bounced in the last 24 hours", percent),
-                String.format(
-                        Locale.ROOT,
-                        "%,d of %,d deliveries",
-                        sum.getBounced(),
-                        BOUNCES.all().applyAsLong(sum))
-                    + sum.getBouncesMap().entrySet().stream()
-                        .max(Map.Entry.comparingByValue())
-                        .map(top -> "; most frequent cause: " + top.getKey().replace('_', ' '))
-                        .orElse("")))
-        .ifPresent(problems::add);
-    COMPLAINTS
-        .excess(day)
-        .map(percent ->
-            problem(
-                "complaint-rate",
-                String.format(
-                    Locale.ROOT,
-                    "%.1f %% of the mail was reported as spam in the last 24 hours",
-                    percent),
-                String.format(
-                    Locale.ROOT,
-                    "%,d complaints for %,d delivered messages; large receivers accept less than 0.3 %%",
-                    sum.getComplained(),
-                    sum.getDelivered())))
-        .ifPresent(problems::add);
+    BOUNCES.excess(day).ifPresent(percent -> problems.add(bounces(percent, sum)));
+    COMPLAINTS.excess(day).ifPresent(percent -> problems.add(complaints(percent, sum)));
     return problems;
   }
 
-  private static Problem problem(String kind, String text, String cause) {
-    return Problem.newBuilder()
-        .setSeverity("warning")
-        .setKind(kind)
-        .setText(text)
-        .setCause(cause)
-        .setRemedy(
-            "find the sender with \"mailraft stats --by account --since 1d\", and the receiver with --by receiver")
-        .build();
+  private static Problem bounces(double percent, DeliveryStatistics sum) {
+    String text =
+        String.format(Locale.ROOT, "%.0f %% of the mail bounced in the last 24 hours", percent);
+    String count =
+        String.format(
+            Locale.ROOT, "%,d of %,d deliveries", sum.getBounced(), BOUNCES.all().applyAsLong(sum));
+    String cause =
+        sum.getBouncesMap().entrySet().stream()
+            .max(Map.Entry.comparingByValue())
+            .map(top -> "; most frequent cause: " + top.getKey().replace('_', ' '))
+            .orElse("");
+    return Problem.warning(Kind.BOUNCE_RATE, text).withCause(count + cause).withRemedy(REMEDY);
+  }
+
+  private static Problem complaints(double percent, DeliveryStatistics sum) {
+    String text =
+        String.format(
+            Locale.ROOT, "%.1f %% of the mail was reported as spam in the last 24 hours", percent);
+    String count =
+        String.format(
+            Locale.ROOT,
+            "%,d complaints for %,d delivered messages",
+            sum.getComplained(),
+            sum.getDelivered());
+    return Problem.warning(Kind.COMPLAINT_RATE, text)
+        .withCause(count + "; large receivers accept less than 0.3 %")
+        .withRemedy(REMEDY);
   }
 }

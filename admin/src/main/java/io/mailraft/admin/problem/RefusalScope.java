@@ -1,11 +1,13 @@
 package io.mailraft.admin.problem;
 
 import com.google.common.base.Ascii;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.queue.model.ReplyCategories;
 import io.mailraft.queue.selection.QueueTally.Refusals;
 import io.mailraft.runtime.flow.Sender;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Field;
+import io.mailraft.runtime.health.Problem.Kind;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -59,11 +61,13 @@ final class RefusalScope {
         : "mail of " + new Sender(account, senderDomain).describe() + " in zone " + zone;
   }
 
-  /**
-   * Returns a builder with the fields that select the mail, in addition to its zone and receiver.
-   */
-  Problem.Builder addTo(Problem.Builder problem) {
-    return problem.setCategory(category).setAccount(account).setSenderDomain(senderDomain);
+  /** Returns a problem with the fields that select the mail, except its receiver. */
+  Problem problem(String text, String zone) {
+    return Problem.warning(Kind.RECEIVER_REFUSES, text)
+        .with(Field.ZONE, zone)
+        .with(Field.CATEGORY, category)
+        .with(Field.ACCOUNT, account)
+        .with(Field.SENDER_DOMAIN, senderDomain);
   }
 
   /**
@@ -72,16 +76,16 @@ final class RefusalScope {
    * @param operation {@code hold}, {@code retry} or {@code move}, which moves the mail of one
    *     source
    */
-  static String command(String operation, Problem.Builder problem) {
+  static String command(String operation, Problem problem) {
     boolean moves = operation.equals("move");
     Map<String, String> filters = new LinkedHashMap<>();
-    filters.put("--zone", problem.getZone());
-    filters.put("--receiver", problem.getReceiver());
-    filters.put("--domain", problem.getDomain());
-    filters.put("--source", moves ? problem.getSource() : "");
-    filters.put("--category", problem.getCategory());
-    filters.put("--account", problem.getAccount());
-    filters.put("--sender-domain", problem.getSenderDomain());
+    filters.put("--zone", problem.get(Field.ZONE));
+    filters.put("--receiver", problem.get(Field.RECEIVER));
+    filters.put("--domain", problem.get(Field.DOMAIN));
+    filters.put("--source", moves ? problem.get(Field.SOURCE) : "");
+    filters.put("--category", problem.get(Field.CATEGORY));
+    filters.put("--account", problem.get(Field.ACCOUNT));
+    filters.put("--sender-domain", problem.get(Field.SENDER_DOMAIN));
     filters.values().removeIf(String::isEmpty);
     return ShellCommand.inQuotes(
         "mailraft message "

@@ -1,7 +1,6 @@
 package io.mailraft.admin.problem;
 
 import io.mailraft.admin.diagnose.WaitingReasons;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.WaitReason;
 import io.mailraft.api.log.ReplyCategory;
 import io.mailraft.delivery.reach.NoAnswer;
@@ -11,6 +10,10 @@ import io.mailraft.queue.selection.Backlog;
 import io.mailraft.queue.selection.QueueTally;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.queue.traffic.TrafficHistory;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Field;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,18 +27,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Finds zones whose mail stands still, by the effect. The other problems look for known causes,
  * mostly at single receivers, and miss what stops a little mail for each of many receivers.
- * Thread-safe.
  */
 final class Standstills {
-  /** Kinds of problems that explain any standstill of their zone, or of all zones. */
-  private static final Set<String> CAUSES = Set.of("no-majority", "shard-out", "zone-unserved");
-
-  /** Kinds of problems that explain the wait of a delivery, by its phase. */
-  private static final Map<String, Set<String>> CAUSES_OF_PHASES =
-      Map.of(
-          "suspended", Set.of("suspended", "harmful-sender"),
-          "throttled", Set.of("warm-up"),
-          "source blocklisted", Set.of("source-blocked"));
 
   /** Phases of a delivery whose receiver does not answer. */
   private static final Set<String> SILENT = Set.of("connecting", "backing off", "another node");
@@ -47,9 +40,6 @@ final class Standstills {
   private static final int REPLY_CHARS_MAX = 300;
   private static final Duration REASON_TIMEOUT = Duration.ofSeconds(2);
 
-  private final QueueAdministration queue;
-  private final WaitingReasons reasons;
-
   /**
    * Waiting mail of a zone.
    *
@@ -57,13 +47,12 @@ final class Standstills {
    */
   private record Standstill(String zone, long waiting, Backlog.Waiting example, boolean isSmall) {}
 
-  Standstills(QueueAdministration queue, WaitingReasons reasons) {
-    this.queue = queue;
-    this.reasons = reasons;
-  }
+  private Standstills() {}
 
-  /** Returns a problem for each standstill that the known problems do not explain. */
-  List<Problem> find(QueueTally tally, List<Problem> known, SearchGaps gaps) {
+  /** Adds a problem for each standstill that the known problems do not explain. */
+  static void find(
+      QueueAdministration queue, WaitingReasons reasons, QueueTally tally, ProblemSearch search) {
+    List<Problem> known = search.found();
     List<Standstill> all = new ArrayList<>();
     for (Map.Entry<String, Backlog> each : tally.backlogs().entrySet()) {
       String zone = each.getKey();
@@ -74,19 +63,17 @@ final class Standstills {
       example.ifPresent(
           one -> all.add(new Standstill(zone, backlog.dueCount(), one, ofMany.isEmpty())));
     }
+    all.sort(Comparator.comparing(Standstill::isSmall));
     List<CompletableFuture<Optional<Problem>>> found =
-        gaps
-            .first(
-                LISTED_MAX,
-                "zones whose mail stands still",
-                all.stream().sorted(Comparator.comparing(Standstill::isSmall)))
-            .stream()
-            .map(mail -> reason(mail.example()).thenApply(reason -> problem(mail, reason, known)))
+        search.first(LISTED_MAX, "zones whose mail stands still", all.stream()).stream()
+            .map(mail ->
+                reason(reasons, mail.example()).thenApply(reason -> problem(mail, reason, known)))
             .toList();
-    return found.stream().map(CompletableFuture::join).flatMap(Optional::stream).toList();
+    found.forEach(each -> each.join().ifPresent(search::add));
   }
 
-  private CompletableFuture<WaitReason> reason(Backlog.Waiting example) {
+  private static CompletableFuture<WaitReason> reason(
+      WaitingReasons reasons, Backlog.Waiting example) {
     if (example.reply().isEmpty()) {
       return reasons.of(example.id(), REASON_TIMEOUT).thenApply(reason -> reason.orElse(UNKNOWN));
     }
@@ -100,42 +87,40 @@ final class Standstills {
     if (isCounted(mail, known) || known.stream().anyMatch(each -> explains(each, mail, reason))) {
       return Optional.empty();
     }
+    String text =
+        mail.isSmall()
+            ? "New mail of zone " + mail.zone() + " was deferred, and none has left since"
+            : "Mail of zone " + mail.zone() + " stands still";
     return Optional.of(
-        Problem.newBuilder()
-            .setSeverity(mail.isSmall() ? "info" : "warning")
-            .setKind("standstill")
-            .setText(
-                mail.isSmall()
-                    ? "New mail of zone " + mail.zone() + " was deferred, and none has left since"
-                    : "Mail of zone " + mail.zone() + " stands still")
-            .setCause(reason.getPhase() + ": " + reason.getDetail())
-            .setRemedy(remedy(mail, reason))
-            .setZone(mail.zone())
-            .setDeliveries(mail.waiting())
-            .build());
+        Problem.of(Kind.STANDSTILL, mail.isSmall() ? Severity.INFO : Severity.WARNING, text)
+            .withCause(reason.getPhase() + ": " + reason.getDetail())
+            .withRemedy(remedy(mail, reason))
+            .with(Field.ZONE, mail.zone())
+            .withDeliveries(mail.waiting()));
   }
 
   /** Returns whether the problems of the zone leave too few deliveries for a standstill. */
   private static boolean isCounted(Standstill mail, List<Problem> known) {
     long counted =
         known.stream()
-            .filter(each -> each.getZone().equals(mail.zone()))
-            .mapToLong(Problem::getDeliveries)
+            .filter(each -> each.get(Field.ZONE).equals(mail.zone()))
+            .mapToLong(Problem::deliveries)
             .sum();
     return mail.waiting() - counted < (mail.isSmall() ? 1 : Backlog.DELIVERIES_MIN);
   }
 
   private static boolean explains(Problem problem, Standstill mail, WaitReason reason) {
-    if (!problem.getZone().isEmpty() && !problem.getZone().equals(mail.zone())) {
+    if (!problem.get(Field.ZONE).isEmpty() && !problem.get(Field.ZONE).equals(mail.zone())) {
       return false;
     }
-    String kind = problem.getKind();
-    return switch (kind) {
-      case "node-sick" -> problem.getSeverity().equals("critical");
-      case "signing-failed" -> mail.example().category() == ReplyCategory.SIGNING_FAILED;
-      default ->
-          CAUSES.contains(kind)
-              || CAUSES_OF_PHASES.getOrDefault(reason.getPhase(), Set.of()).contains(kind);
+    return switch (problem.kind()) {
+      case NO_MAJORITY, SHARD_OUT, ZONE_UNSERVED -> true;
+      case NODE_SICK -> problem.severity() == Severity.CRITICAL;
+      case SIGNING_FAILED -> mail.example().category() == ReplyCategory.SIGNING_FAILED;
+      case SUSPENDED, HARMFUL_SENDER -> reason.getPhase().equals("suspended");
+      case WARM_UP -> reason.getPhase().equals("throttled");
+      case SOURCE_BLOCKED -> reason.getPhase().equals("source blocklisted");
+      default -> false;
     };
   }
 

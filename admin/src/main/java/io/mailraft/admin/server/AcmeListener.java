@@ -8,9 +8,9 @@ import io.mailraft.config.node.UnsubscribeListenerConfig;
 import io.mailraft.config.value.BindErrors;
 import io.mailraft.config.value.HostPort;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Duration;
@@ -118,17 +118,16 @@ public final class AcmeListener {
 
   /** Adds a problem if the address is needed, but not bound. */
   public void check(Findings findings) {
+    String text = "Cannot answer the challenges of ACME, which renew the certificate";
     failure.ifPresent(error ->
         findings.add(
-            HealthProblem.ofNode(
-                Kind.CERTIFICATE,
-                Severity.WARNING,
-                "Cannot answer the challenges of ACME, which renew the certificate",
-                error,
-                "if a web server needs port 80, set another port in acmeListener.listen, and let"
-                    + " it forward "
-                    + PATH
-                    + "; see docs/operate/certificates.md")));
+            Problem.ofNode(Kind.CERTIFICATE, Severity.WARNING, text)
+                .withCause(error)
+                .withRemedy(
+                    "if a web server needs port 80, set another port in acmeListener.listen, and let"
+                        + " it forward "
+                        + PATH
+                        + "; see docs/operate/certificates.md")));
   }
 
   /** Starts to close the listener for good. */

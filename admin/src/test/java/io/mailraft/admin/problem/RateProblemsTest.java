@@ -3,9 +3,9 @@ package io.mailraft.admin.problem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.api.admin.DeliveryStatistics;
-import io.mailraft.api.admin.Problem;
 import io.mailraft.api.admin.StatisticsRow;
 import io.mailraft.api.admin.StatisticsStep;
+import io.mailraft.runtime.health.Problem;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -30,7 +30,7 @@ final class RateProblemsTest {
                   .setBounced(sum.getBounced() + hour.getBounced())
                   .setComplained(sum.getComplained() + hour.getComplained()));
     }
-    return RateProblems.of(day.build()).stream().map(Problem::getText).toList();
+    return RateProblems.of(day.build()).stream().map(Problem::text).toList();
   }
 
   @Test

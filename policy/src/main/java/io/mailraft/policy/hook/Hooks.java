@@ -18,9 +18,9 @@ import io.mailraft.policy.script.Script;
 import io.mailraft.policy.script.ScriptException;
 import io.mailraft.policy.srs.SrsSenders;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.StoredSecrets;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -166,12 +166,10 @@ public final class Hooks implements AutoCloseable {
   public void check(Findings findings) {
     for (String problem : problems) {
       findings.add(
-          HealthProblem.ofNode(
-              Kind.FILE,
-              Severity.CRITICAL,
-              "Cannot load a plugin or script",
-              problem,
-              "correct it, or remove it from the cluster document; the node tries again by itself"));
+          Problem.ofNode(Kind.FILE, Severity.CRITICAL, "Cannot load a plugin or script")
+              .withCause(problem)
+              .withRemedy(
+                  "correct it, or remove it from the cluster document; the node tries again by itself"));
     }
   }
 

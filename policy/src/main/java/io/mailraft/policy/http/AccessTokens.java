@@ -12,9 +12,9 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.SecretReader;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.json.Json;
 import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.SecretStore;
@@ -201,16 +201,15 @@ public final class AccessTokens implements SecretReader {
     return new Result(failure, nanoClock.getAsLong() + untilNext.toNanos());
   }
 
-  private static HealthProblem problem(String zone, Exception failure) {
+  private static Problem problem(String zone, Exception failure) {
     boolean isRefused = failure instanceof RefusedException;
-    return HealthProblem.ofNode(
-        Kind.CREDENTIAL,
-        isRefused ? Severity.CRITICAL : Severity.WARNING,
-        "The login of zone " + zone + " gets no OAuth token, so its mail cannot leave",
-        Objects.toString(failure.getMessage(), failure.toString()),
-        isRefused
-            ? "create a new client secret or refresh token at the provider, and store it with \"mailraft secret set\""
-            : "check the secrets of the login, and the connection to its tokenUrl");
+    String text = "The login of zone " + zone + " gets no OAuth token, so its mail cannot leave";
+    return Problem.ofNode(Kind.CREDENTIAL, isRefused ? Severity.CRITICAL : Severity.WARNING, text)
+        .withCause(Objects.toString(failure.getMessage(), failure.toString()))
+        .withRemedy(
+            isRefused
+                ? "create a new client secret or refresh token at the provider, and store it with \"mailraft secret set\""
+                : "check the secrets of the login, and the connection to its tokenUrl");
   }
 
   private Request start(ZoneSecurity.Login login, long nowNanos) {

@@ -9,8 +9,8 @@ import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.demo.SmtpSink;
 import io.mailraft.demo.cluster.Await;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.runtime.tls.HttpClients;
 import java.net.URI;
@@ -133,7 +133,7 @@ final class AccessTokensTest {
                       new ZoneSecurity.OAuth2(url, "id", Optional.empty(), Optional.empty()))),
               "relay");
       AccessTokens tokens = tokens();
-      Supplier<List<HealthProblem>> problems =
+      Supplier<List<Problem>> problems =
           () -> {
             Findings findings = new Findings(Instant.EPOCH);
             tokens.check(logins, true, findings);

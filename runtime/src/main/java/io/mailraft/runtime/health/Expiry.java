@@ -1,8 +1,8 @@
 package io.mailraft.runtime.health;
 
 import com.google.common.collect.Comparators;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -22,21 +22,9 @@ import java.util.stream.Stream;
  * period, at most 30 days before its end. A renewal after two thirds therefore raises no alarm,
  * whatever the lifetime is.
  *
- * @param afterEnd severity outside of the period
- * @param isOfNode as in {@link HealthProblem}
- * @param subject what expires, as the beginning of a sentence
- * @param effect what happens outside of the period
- * @param remedy what the operator can do
+ * @param outside problem outside of the period; its text names what expires, and begins a sentence
  */
-public record Expiry(
-    Kind kind,
-    Severity afterEnd,
-    boolean isOfNode,
-    String subject,
-    Instant start,
-    Instant end,
-    String effect,
-    String remedy) {
+public record Expiry(Problem outside, Instant start, Instant end) {
   private static final Duration WARNING_MAX = Duration.ofDays(30);
   private static final int WARNING_DIVISOR = 5;
   private static final int AUTHORITIES_MAX = 10;
@@ -62,13 +50,9 @@ public record Expiry(
             chain.stream()
                 .skip(NEEDED_IN_CHAIN)
                 .map(issuer ->
-                    new Expiry(
-                        Kind.CERTIFICATE,
-                        Severity.WARNING,
-                        true,
+                    of(
+                        issuer,
                         subject + ": its issuer " + issuer.getSubjectX500Principal(),
-                        issuer.getNotBefore().toInstant(),
-                        issuer.getNotAfter().toInstant(),
                         "connections fail if the other side needs this issuer to verify the chain",
                         "remove it from the chain if it is a cross-certificate; otherwise "
                             + remedy)))
@@ -80,17 +64,21 @@ public record Expiry(
       String subject, List<X509Certificate> chain, String effect, String remedy) {
     X509Certificate first =
         Collections.min(chain, Comparator.comparing(each -> each.getNotAfter().toInstant()));
+    String issuer = "; the date is that of its issuer " + first.getSubjectX500Principal();
     return new Expiry(
-        Kind.CERTIFICATE,
-        Severity.CRITICAL,
-        true,
-        subject,
+        Problem.ofNode(Kind.CERTIFICATE, Severity.CRITICAL, subject)
+            .withCause(first.equals(chain.getFirst()) ? effect : effect + issuer)
+            .withRemedy(remedy),
         Collections.max(chain.stream().map(each -> each.getNotBefore().toInstant()).toList()),
-        first.getNotAfter().toInstant(),
-        first.equals(chain.getFirst())
-            ? effect
-            : effect + "; the date is that of its issuer " + first.getSubjectX500Principal(),
-        remedy);
+        first.getNotAfter().toInstant());
+  }
+
+  private static Expiry of(X509Certificate issuer, String subject, String effect, String remedy) {
+    Problem problem =
+        Problem.ofNode(Kind.CERTIFICATE, Severity.WARNING, subject)
+            .withCause(effect)
+            .withRemedy(remedy);
+    return new Expiry(problem, issuer.getNotBefore().toInstant(), issuer.getNotAfter().toInstant());
   }
 
   /**
@@ -112,25 +100,21 @@ public record Expiry(
                 each));
     return byName.entrySet().stream()
         .map(named ->
-            new Expiry(
-                Kind.CERTIFICATE,
-                Severity.WARNING,
-                true,
+            of(
+                named.getValue(),
                 named.getKey() + " in " + file,
-                named.getValue().getNotBefore().toInstant(),
-                named.getValue().getNotAfter().toInstant(),
                 "connections fail if their certificates come from a successor that the file lacks",
                 "add its successor to the file, and remove it when no certificate needs it"))
         .toList();
   }
 
   /** Returns the problem at a time; empty if the end is far enough away. */
-  public Optional<HealthProblem> problem(Instant now) {
+  public Optional<Problem> problem(Instant now) {
     if (now.isAfter(end)) {
-      return problem(afterEnd, " expired at ", end);
+      return problem(outside.severity(), " expired at ", end);
     }
     if (now.plus(START_TOLERANCE).isBefore(start)) {
-      return problem(afterEnd, " is not valid before ", start);
+      return problem(outside.severity(), " is not valid before ", start);
     }
     Duration warning =
         Comparators.min(WARNING_MAX, Duration.between(start, end).dividedBy(WARNING_DIVISOR));
@@ -139,8 +123,8 @@ public record Expiry(
         : Optional.empty();
   }
 
-  private Optional<HealthProblem> problem(Severity severity, String verb, Instant time) {
-    String text = subject + verb + time.truncatedTo(ChronoUnit.SECONDS);
-    return Optional.of(new HealthProblem(kind, severity, isOfNode, text, effect, remedy));
+  private Optional<Problem> problem(Severity severity, String verb, Instant time) {
+    return Optional.of(
+        outside.with(severity, outside.text() + verb + time.truncatedTo(ChronoUnit.SECONDS)));
   }
 }

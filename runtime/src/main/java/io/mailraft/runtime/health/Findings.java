@@ -11,7 +11,7 @@ public final class Findings {
   static final int PROBLEMS_MAX = 50;
 
   private final Instant now;
-  private final List<HealthProblem> problems = new ArrayList<>();
+  private final List<Problem> problems = new ArrayList<>();
   private final List<Expiry> expiries = new ArrayList<>();
 
   /**
@@ -27,7 +27,7 @@ public final class Findings {
   }
 
   /** Adds a problem. Of more than 50, the most urgent ones are kept. */
-  public void add(HealthProblem problem) {
+  public void add(Problem problem) {
     int index = problems.size();
     while (index > 0 && problems.get(index - 1).severity().compareTo(problem.severity()) > 0) {
       index--;
@@ -45,7 +45,7 @@ public final class Findings {
   }
 
   /** Returns the problems, the most urgent ones first. */
-  public List<HealthProblem> problems() {
+  public List<Problem> problems() {
     return Collections.unmodifiableList(problems);
   }
 

@@ -1,7 +1,7 @@
 package io.mailraft.runtime.health;
 
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class HealthChecks {
     private boolean isFailing;
     private boolean hasResult;
     private long firstFailureNanos;
-    private volatile Optional<HealthProblem> failure = Optional.empty();
+    private volatile Optional<Problem> failure = Optional.empty();
 
     Entry(String name, Check check) {
       this.name = name;
@@ -86,23 +86,21 @@ public final class HealthChecks {
       }
       boolean isTolerated = hasResult && nowNanos - firstFailureNanos < FAILURE_TOLERATED_NANOS;
       if (failure.isEmpty() && !isTolerated) {
+        String text = "The check " + name + " fails, so its problems are not known";
         failure =
             Optional.of(
-                HealthProblem.ofNode(
-                    Kind.FILE,
-                    Severity.WARNING,
-                    "The check " + name + " fails, so its problems are not known",
-                    cause.toString(),
-                    "search the log of the node for health-checks"));
+                Problem.ofNode(Kind.FILE, Severity.WARNING, text)
+                    .withCause(cause.toString())
+                    .withRemedy("search the log of the node for health-checks"));
         failure.ifPresent(this::log);
       }
     }
 
-    Stream<HealthProblem> problems() {
+    Stream<Problem> problems() {
       return Stream.concat(last.problems().stream(), failure.stream());
     }
 
-    private void log(HealthProblem problem) {
+    private void log(Problem problem) {
       LOG.atLevel(problem.severity() == Severity.INFO ? Level.INFO : Level.WARN)
           .log(
               "problem found check={} severity={}: {}: {}",
@@ -152,7 +150,7 @@ public final class HealthChecks {
   }
 
   /** Returns the problems that the checks have found last. Does not block. */
-  public List<HealthProblem> problems() {
+  public List<Problem> problems() {
     return entries.stream().flatMap(Entry::problems).distinct().toList();
   }
 

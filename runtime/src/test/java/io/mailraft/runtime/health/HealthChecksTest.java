@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mailraft.demo.TestAuthority;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -29,14 +29,13 @@ class HealthChecksTest {
   private final HealthChecks checks = new HealthChecks(InstantSource.fixed(START), nanos::get);
 
   private static Optional<String> at(Duration lifetime, Duration age) {
-    return new Expiry(
-            Kind.CERTIFICATE, Severity.CRITICAL, true, "It", START, START.plus(lifetime), "", "")
+    return new Expiry(problem(Severity.CRITICAL, "It"), START, START.plus(lifetime))
         .problem(START.plus(age))
         .map(problem -> problem.severity().label() + ": " + problem.text());
   }
 
-  private static HealthProblem problem(Severity severity, String text) {
-    return HealthProblem.ofNode(Kind.FILE, severity, text, "", "");
+  private static Problem problem(Severity severity, String text) {
+    return Problem.ofNode(Kind.FILE, severity, text);
   }
 
   /** A job like that of certbot runs twice a day, so a renewal can be 12 hours late. */
@@ -145,7 +144,7 @@ class HealthChecksTest {
         findings -> findings.add(problem(Severity.INFO, "run " + runs.incrementAndGet())));
     checks.runDue();
     assertThatThrownBy(checks::runDue).hasMessage("closed");
-    assertThat(checks.problems()).extracting(HealthProblem::text).containsExactly("old", "run 2");
+    assertThat(checks.problems()).extracting(Problem::text).containsExactly("old", "run 2");
   }
 
   @Test
@@ -185,7 +184,7 @@ class HealthChecksTest {
         });
     assertThatThrownBy(checks::runDue).hasMessage("damaged entry");
     assertThat(checks.problems())
-        .extracting(HealthProblem::text)
+        .extracting(Problem::text)
         .containsExactly("The check dns-records fails, so its problems are not known");
   }
 

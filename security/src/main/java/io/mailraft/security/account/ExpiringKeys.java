@@ -6,9 +6,8 @@ import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,23 +69,18 @@ public final class ExpiringKeys {
     }
   }
 
-  private static Optional<HealthProblem> problem(
+  private static Optional<Problem> problem(
       String subject, long createdMillis, long untilMillis, String remedy, Instant now) {
     if (untilMillis - createdMillis < LIFETIME_MIN.toMillis()) {
       return Optional.empty(); // Also without an end, which is 0.
     }
     // Not critical, because an operator has chosen the end, and all other clients continue.
-    return new Expiry(
-            Kind.CREDENTIAL,
-            Severity.WARNING,
-            false,
-            subject,
-            Instant.ofEpochMilli(createdMillis),
-            Instant.ofEpochMilli(untilMillis),
-            "a client has used it in the last "
-                + IN_USE.toDays()
-                + " days, and cannot log in after its end",
-            remedy)
-        .problem(now);
+    String use = "a client has used it in the last " + IN_USE.toDays() + " days";
+    Problem expired =
+        Problem.warning(Kind.CREDENTIAL, subject)
+            .withCause(use + ", and cannot log in after its end")
+            .withRemedy(remedy);
+    Instant created = Instant.ofEpochMilli(createdMillis);
+    return new Expiry(expired, created, Instant.ofEpochMilli(untilMillis)).problem(now);
   }
 }

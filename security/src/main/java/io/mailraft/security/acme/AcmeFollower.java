@@ -7,9 +7,9 @@ import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.store.StoreException;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.acme.AcmeStore.Issued;
 import io.mailraft.security.auth.TlsIdentity;
@@ -194,33 +194,28 @@ public final class AcmeFollower {
             || !names.own().isEmpty();
     if (error.isPresent()) {
       findings.add(
-          HealthProblem.ofNode(
-              Kind.CERTIFICATE,
-              severity,
-              "Cannot load the certificate from ACME",
-              error.get(),
-              "give all nodes the same secrets key, and restart this one"));
+          Problem.ofNode(Kind.CERTIFICATE, severity, "Cannot load the certificate from ACME")
+              .withCause(error.get())
+              .withRemedy("give all nodes the same secrets key, and restart this one"));
     } else if (!hasAuthority || !hasNames) {
+      String text = "No certificate is ordered for " + String.join(", ", listeners);
       findings.add(
-          HealthProblem.ofNode(
-              Kind.CERTIFICATE,
-              severity,
-              "No certificate is ordered for " + String.join(", ", listeners),
-              "tls.acme is set, but "
-                  + (hasAuthority
-                      ? "no listener has a host name with a domain"
-                      : "the terms of the certificate authority are not accepted"),
-              "run \"mailraft setup\", or set "
-                  + (hasAuthority ? "smtp.hostname" : "node.acme.acceptTerms")
-                  + "; see docs/operate/certificates.md"));
+          Problem.ofNode(Kind.CERTIFICATE, severity, text)
+              .withCause(
+                  "tls.acme is set, but "
+                      + (hasAuthority
+                          ? "no listener has a host name with a domain"
+                          : "the terms of the certificate authority are not accepted"))
+              .withRemedy(
+                  "run \"mailraft setup\", or set "
+                      + (hasAuthority ? "smtp.hostname" : "node.acme.acceptTerms")
+                      + "; see docs/operate/certificates.md"));
     } else if (identity.isTemporary()) {
+      String text = "The first certificate from ACME has not arrived yet";
       findings.add(
-          HealthProblem.ofNode(
-              Kind.CERTIFICATE,
-              Severity.WARNING,
-              "The first certificate from ACME has not arrived yet",
-              "clients that verify certificates refuse the self-signed one",
-              "\"mailraft certificate list\" shows the state of the order"));
+          Problem.ofNode(Kind.CERTIFICATE, Severity.WARNING, text)
+              .withCause("clients that verify certificates refuse the self-signed one")
+              .withRemedy("\"mailraft certificate list\" shows the state of the order"));
     }
   }
 }

@@ -7,9 +7,9 @@ import io.mailraft.config.document.AcmeSettings;
 import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.acme.AcmeStore.Issued;
@@ -198,27 +198,20 @@ public final class AcmeOrders {
     String refusals = needs.describeRefusals();
     if (!refusals.isEmpty()) {
       int others = needs.refusals().size() - 1;
+      String names = needs.refusals().firstKey() + (others > 0 ? " and " + others + " more" : "");
       findings.add(
-          HealthProblem.ofCluster(
-              Kind.CERTIFICATE,
-              severity,
-              text
-                  + " for "
-                  + needs.refusals().firstKey()
-                  + (others > 0 ? " and " + others + " more" : ""),
-              refusals,
-              "let each name lead to port 80 of a node, or remove it from acme.names and from the"
-                  + " settings of the listeners"
-                  + again));
+          Problem.of(Kind.CERTIFICATE, severity, text + " for " + names)
+              .withCause(refusals)
+              .withRemedy(
+                  "let each name lead to port 80 of a node, or remove it from acme.names and from the"
+                      + " settings of the listeners"
+                      + again));
     }
     if (!error.isEmpty() && !error.equals(refusals)) {
       findings.add(
-          HealthProblem.ofCluster(
-              Kind.CERTIFICATE,
-              severity,
-              text,
-              error,
-              "check that the nodes reach the authority" + again));
+          Problem.of(Kind.CERTIFICATE, severity, text)
+              .withCause(error)
+              .withRemedy("check that the nodes reach the authority" + again));
     }
   }
 }

@@ -2,9 +2,9 @@ package io.mailraft.security.auth;
 
 import io.mailraft.runtime.file.Reloads;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -117,13 +117,12 @@ public final class FileWatcher {
       retryNanos = System.nanoTime() + RETRY_NANOS;
     }
 
-    private HealthProblem problem(String error) {
-      return HealthProblem.ofNode(
-          Kind.FILE,
-          Severity.WARNING,
-          "Cannot load the " + description + "; the previous content stays in use",
-          error,
-          "correct the file or its permissions before the next restart; the node tries again by itself");
+    private Problem problem(String error) {
+      String text = "Cannot load the " + description + "; the previous content stays in use";
+      return Problem.ofNode(Kind.FILE, Severity.WARNING, text)
+          .withCause(error)
+          .withRemedy(
+              "correct the file or its permissions before the next restart; the node tries again by itself");
     }
   }
 

@@ -7,9 +7,9 @@ import static java.util.stream.Collectors.toList;
 import io.mailraft.config.ListenerHostName;
 import io.mailraft.config.node.ListenerCertificate;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Function;
@@ -45,22 +45,21 @@ public final class HostNameCheck {
     }
   }
 
-  private static HealthProblem problem(
+  private static Problem problem(
       List<ListenerHostName> listeners, Function<String, String> acmeRemedy) {
     String name = listeners.getFirst().name();
     ListenerCertificate source = listeners.getFirst().certificate();
     boolean isAcme = source instanceof ListenerCertificate.Acme;
-    return HealthProblem.ofNode(
-        Kind.CERTIFICATE,
-        Severity.WARNING,
-        "The certificate %s lacks the host name %s".formatted(isAcme ? "from ACME" : source, name),
-        "clients that verify this name cannot connect to "
-            + listeners.stream().map(ListenerHostName::listener).distinct().collect(joining(", ")),
-        (isAcme ? acmeRemedy.apply(name) : "replace the files by a certificate with this name")
-            + "; if clients use another name, put that into "
-            + listeners.stream()
-                .map(ListenerHostName::setting)
-                .distinct()
-                .collect(joining(" and ")));
+    String text =
+        "The certificate %s lacks the host name %s".formatted(isAcme ? "from ACME" : source, name);
+    String names =
+        listeners.stream().map(ListenerHostName::listener).distinct().collect(joining(", "));
+    String settings =
+        listeners.stream().map(ListenerHostName::setting).distinct().collect(joining(" and "));
+    String remedy =
+        isAcme ? acmeRemedy.apply(name) : "replace the files by a certificate with this name";
+    return Problem.ofNode(Kind.CERTIFICATE, Severity.WARNING, text)
+        .withCause("clients that verify this name cannot connect to " + names)
+        .withRemedy(remedy + "; if clients use another name, put that into " + settings);
   }
 }

@@ -42,9 +42,9 @@ import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
 import io.mailraft.config.value.TextForm;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.tls.HttpClients;
 import io.mailraft.security.secrets.SecretStore;
@@ -304,14 +304,13 @@ public final class OpenIdClient {
   /** Adds a problem if the provider has refused the client secret that is still in use. */
   public void check(OpenIdConnect settings, Findings findings) {
     if (refused.filter(last -> last.equals(credentials(settings))).isPresent()) {
+      String text = "Single sign-on fails, because the provider refuses the client secret";
       findings.add(
-          HealthProblem.ofNode(
-              Kind.CREDENTIAL,
-              Severity.WARNING,
-              "Single sign-on fails, because the provider refuses the client secret",
-              settings.issuer() + " has answered invalid_client or unauthorized_client",
-              "create a new secret at the provider, and run "
-                  + ShellCommand.inQuotes("mailraft secret set %s", settings.secret())));
+          Problem.ofNode(Kind.CREDENTIAL, Severity.WARNING, text)
+              .withCause(settings.issuer() + " has answered invalid_client or unauthorized_client")
+              .withRemedy(
+                  "create a new secret at the provider, and run "
+                      + ShellCommand.inQuotes("mailraft secret set %s", settings.secret())));
     }
   }
 

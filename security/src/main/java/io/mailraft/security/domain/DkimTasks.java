@@ -3,9 +3,9 @@ package io.mailraft.security.domain;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.queue.replica.KeyValueStore;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.nio.file.Path;
@@ -66,12 +66,9 @@ public final class DkimTasks {
     String lasting = loggedProblem;
     if (!lasting.isEmpty()) {
       findings.add(
-          HealthProblem.ofNode(
-              Kind.FILE,
-              Severity.WARNING,
-              "Secrets and DKIM keys cannot be stored",
-              lasting,
-              "give all nodes the same key for secrets"));
+          Problem.ofNode(Kind.FILE, Severity.WARNING, "Secrets and DKIM keys cannot be stored")
+              .withCause(lasting)
+              .withRemedy("give all nodes the same key for secrets"));
     }
   }
 

@@ -4,9 +4,9 @@ import io.mailraft.config.value.DomainName;
 import io.mailraft.queue.model.QueueException;
 import io.mailraft.runtime.file.Reloads;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.tls.Pem;
 import io.mailraft.security.account.AccountException;
@@ -132,11 +132,8 @@ final class KeyFiles {
   void check(Findings findings) {
     failures.forEach((path, error) ->
         findings.add(
-            HealthProblem.ofNode(
-                Kind.FILE,
-                Severity.WARNING,
-                "Cannot import DKIM keys from " + path,
-                error,
-                "correct or delete the file; the node tries again by itself")));
+            Problem.ofNode(Kind.FILE, Severity.WARNING, "Cannot import DKIM keys from " + path)
+                .withCause(error)
+                .withRemedy("correct or delete the file; the node tries again by itself")));
   }
 }

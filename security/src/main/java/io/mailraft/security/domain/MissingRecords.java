@@ -1,9 +1,9 @@
 package io.mailraft.security.domain;
 
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,14 +72,12 @@ public final class MissingRecords {
     Severity severity =
         isNew || domain.stored().getSelfService() ? Severity.INFO : Severity.WARNING;
     findings.add(
-        HealthProblem.ofCluster(
-            Kind.DNS_RECORD,
-            severity,
-            text,
-            effect,
-            "publish the records that "
-                + ShellCommand.inQuotes("mailraft domain show %s", domain.name())
-                + " prints; then run "
-                + ShellCommand.inQuotes("mailraft domain check %s", domain.name())));
+        Problem.of(Kind.DNS_RECORD, severity, text)
+            .withCause(effect)
+            .withRemedy(
+                "publish the records that "
+                    + ShellCommand.inQuotes("mailraft domain show %s", domain.name())
+                    + " prints; then run "
+                    + ShellCommand.inQuotes("mailraft domain check %s", domain.name())));
   }
 }

@@ -9,9 +9,9 @@ import io.mailraft.queue.ClusterMembership;
 import io.mailraft.queue.raft.auth.PeerCertificates;
 import io.mailraft.queue.raft.member.Member;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.secrets.SecretsKey;
 import io.mailraft.security.secrets.SecretsKeyAgreement;
@@ -94,14 +94,13 @@ public final class NodeJoins {
   /** Adds the certificates for connections to other nodes, and an unusable key for secrets. */
   public void check(Findings findings) {
     queue.peerCertificates().ifPresent(used -> used.expiries().forEach(findings::add));
+    String text = "Cannot load the key for secrets; the previous key stays in use";
     secretsKeyFailure.ifPresent(error ->
         findings.add(
-            HealthProblem.ofNode(
-                Kind.FILE,
-                Severity.WARNING,
-                "Cannot load the key for secrets; the previous key stays in use",
-                error,
-                "correct the file or its permissions before the next restart; the node tries again by itself")));
+            Problem.ofNode(Kind.FILE, Severity.WARNING, text)
+                .withCause(error)
+                .withRemedy(
+                    "correct the file or its permissions before the next restart; the node tries again by itself")));
   }
 
   private void reloadSecretsKey() throws IOException {

@@ -7,9 +7,9 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.tls.ClientCertificate;
 import io.mailraft.runtime.health.Expiry;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.shell.ShellCommand;
 import java.io.IOException;
 import java.util.Optional;
@@ -38,22 +38,16 @@ public final class SecretCheck {
     try {
       if (secrets.get(name).isEmpty()) {
         findings.add(
-            HealthProblem.ofCluster(
-                Kind.CREDENTIAL,
-                Severity.WARNING,
-                text + " is missing",
-                "",
-                ShellCommand.of("mailraft secret set %s", name)));
+            Problem.warning(Kind.CREDENTIAL, text + " is missing")
+                .withRemedy(ShellCommand.of("mailraft secret set %s", name)));
       }
     } catch (IOException e) {
       findings.add(
-          HealthProblem.ofNode(
-              Kind.CREDENTIAL,
-              Severity.WARNING,
-              text + " cannot be decrypted",
-              String.valueOf(e.getMessage()),
-              "give the node the key for secrets of the other nodes, or run "
-                  + ShellCommand.inQuotes("mailraft secret set %s", name)));
+          Problem.ofNode(Kind.CREDENTIAL, Severity.WARNING, text + " cannot be decrypted")
+              .withCause(String.valueOf(e.getMessage()))
+              .withRemedy(
+                  "give the node the key for secrets of the other nodes, or run "
+                      + ShellCommand.inQuotes("mailraft secret set %s", name)));
     }
   }
 
@@ -75,13 +69,11 @@ public final class SecretCheck {
                   subject, chain, "mail of the zone leaves only while it is valid", remedy))
           .ifPresent(periods -> periods.forEach(findings::add));
     } catch (IllegalArgumentException e) {
+      String failure = subject + " cannot be used, so its mail waits";
       findings.add(
-          HealthProblem.ofCluster(
-              Kind.CERTIFICATE,
-              Severity.CRITICAL,
-              subject + " cannot be used, so its mail waits",
-              String.valueOf(e.getMessage()),
-              remedy));
+          Problem.of(Kind.CERTIFICATE, Severity.CRITICAL, failure)
+              .withCause(String.valueOf(e.getMessage()))
+              .withRemedy(remedy));
     }
   }
 }

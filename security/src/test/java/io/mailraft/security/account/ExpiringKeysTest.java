@@ -6,7 +6,7 @@ import io.mailraft.api.admin.AccountInfo;
 import io.mailraft.api.admin.KeyInfo;
 import io.mailraft.api.credentials.StoredUse;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
+import io.mailraft.runtime.health.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -38,7 +38,7 @@ class ExpiringKeysTest {
         StoredUse.newBuilder().setLastMillis(day(today)).putKeys("k", day(lastUse)).build(),
         findings);
     assertThat(findings.problems())
-        .extracting(HealthProblem::text)
+        .extracting(Problem::text)
         .isEqualTo(
             text.isEmpty() ? List.of() : List.of(text + " at " + Instant.ofEpochMilli(day(end))));
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.demo.cluster.Await;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
+import io.mailraft.runtime.health.Problem;
 import io.mailraft.runtime.task.PeriodicTasks;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FileWatcherTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static List<HealthProblem> problems(FileWatcher watcher) {
+  private static List<Problem> problems(FileWatcher watcher) {
     Findings findings = new Findings(Instant.EPOCH);
     watcher.check(findings);
     return findings.problems();
