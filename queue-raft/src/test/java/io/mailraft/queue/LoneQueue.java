@@ -87,7 +87,14 @@ public final class LoneQueue {
   private static Queue open(Path directory, int shards, long historyBytesMax) throws IOException {
     return Queue.open(
         new QueueSettings(
-            new NodeConfig("n1", directory, List.of()),
+            new NodeConfig(
+                "n1",
+                "",
+                directory,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty()),
             new ClusterConfig(
                 "test",
                 shards,

@@ -26,11 +26,6 @@ public record NodeConfig(
     Optional<Path> secretsKeyFile,
     Optional<Path> authorities) {
 
-  /** Creates the settings of a node that runs as the user who starts it. */
-  public NodeConfig(String id, Path dataDir, List<InetAddress> addresses) {
-    this(id, "", dataDir, addresses, Optional.empty(), Optional.empty(), Optional.empty());
-  }
-
   public NodeConfig {
     addresses = List.copyOf(addresses);
   }

@@ -178,22 +178,6 @@ public final class RaftHost implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Prepares the host of a cluster whose members do not change. Opens no port, and reads only the
-   * certificates.
-   *
-   * @param groups groups of this node
-   * @param services adds further gRPC services to the Raft port
-   * @throws IllegalArgumentException if a setting is unsafe or invalid
-   * @throws StoreException if the certificates cannot be used
-   */
-  public RaftHost(
-      RaftHostSettings settings,
-      List<GroupSpec> groups,
-      UnaryOperator<NettyServerBuilder> services) {
-    this(settings, CurrentMembers.of(settings), groups, services, new PeriodicTasks(), false);
-  }
-
-  /**
    * Prepares the host. Opens no port, and reads only the certificates.
    *
    * @param members members of the cluster; closed with this host

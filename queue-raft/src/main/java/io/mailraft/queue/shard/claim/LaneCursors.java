@@ -62,10 +62,6 @@ public final class LaneCursors {
     }
   }
 
-  LaneCursors(ReadView view, int requeuedMax) {
-    this(view, requeuedMax, () -> BYTES_MAX);
-  }
-
   /**
    * @param bytesMax returns the memory for the cursors; requeued deliveries can need as much again
    */

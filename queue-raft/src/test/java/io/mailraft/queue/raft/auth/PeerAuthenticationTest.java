@@ -16,6 +16,8 @@ import io.mailraft.queue.raft.LedgerStateMachine;
 import io.mailraft.queue.raft.RaftHostSettings;
 import io.mailraft.queue.raft.TestCluster;
 import io.mailraft.queue.raft.host.RaftHost;
+import io.mailraft.queue.raft.member.CurrentMembers;
+import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.testkit.FatalErrors;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -65,6 +67,7 @@ class PeerAuthenticationTest {
     RaftHost host =
         new RaftHost(
             settings,
+            CurrentMembers.of(settings),
             List.of(new GroupSpec("ledger", new LedgerStateMachine())),
             port -> {
               for (ServerServiceDefinition service : port.build().getServices()) {
@@ -73,7 +76,8 @@ class PeerAuthenticationTest {
                 }
               }
               return port;
-            });
+            },
+            new PeriodicTasks());
     host.start();
     host.onBroken(fatalErrors);
     return host;

@@ -84,7 +84,7 @@ class LaneCursorsTest {
 
   @Test
   void a_delivery_that_is_requeued_during_a_reading_is_picked_next() {
-    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX);
+    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX, () -> Long.MAX_VALUE);
     IntStream.range(1, 4).forEach(this::queue);
     LaneCursors.Reading reading = cursors.begin(LANE, 10);
     reading.read();
@@ -98,7 +98,7 @@ class LaneCursorsTest {
 
   @Test
   void a_reading_that_failed_changes_nothing() {
-    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX);
+    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX, () -> Long.MAX_VALUE);
     IntStream.range(0, 3).forEach(this::queue);
     LaneCursors.Reading reading = cursors.begin(LANE, 2);
     reading.read();
@@ -109,7 +109,7 @@ class LaneCursorsTest {
 
   @Test
   void a_requeued_delivery_costs_one_row_at_any_number_of_claims() {
-    LaneCursors cursors = new LaneCursors(counting, LaneCursors.REQUEUED_MAX);
+    LaneCursors cursors = new LaneCursors(counting, LaneCursors.REQUEUED_MAX, () -> Long.MAX_VALUE);
     IntStream.range(0, ROWS).forEach(this::queue);
     assertThat(scan(cursors, ROWS, _ -> true)).hasSize(ROWS);
     // All other deliveries are still claimed, so a scan would read their rows.
@@ -124,7 +124,7 @@ class LaneCursorsTest {
 
   @Test
   void a_requeued_delivery_that_was_removed_or_is_not_wanted_is_left_out() {
-    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX);
+    LaneCursors cursors = new LaneCursors(store, LaneCursors.REQUEUED_MAX, () -> Long.MAX_VALUE);
     IntStream.range(0, 3).forEach(this::queue);
     assertThat(scan(cursors, 3, _ -> true)).hasSize(3);
     IntStream.range(0, 3).forEach(number -> cursors.requeue(LANE, delivery(number)));
@@ -136,7 +136,7 @@ class LaneCursorsTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 3, 1000})
   void the_oldest_deliveries_that_were_not_picked_come_first(int requeuedMax) {
-    LaneCursors cursors = new LaneCursors(store, requeuedMax);
+    LaneCursors cursors = new LaneCursors(store, requeuedMax, () -> Long.MAX_VALUE);
     Random random = new Random(requeuedMax);
     TreeSet<Integer> open = new TreeSet<>();
     Set<Integer> picked = new HashSet<>();
