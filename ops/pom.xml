@@ -30,7 +30,7 @@
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
-      <artifactId>mailraft-testkit</artifactId>
+      <artifactId>mailraft-demo</artifactId>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -48,6 +48,11 @@
     <dependency>
       <groupId>com.fasterxml.jackson.dataformat</groupId>
       <artifactId>jackson-dataformat-toml</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.mailraft</groupId>
+      <artifactId>mailraft-testkit</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.mailraft</groupId>
@@ -147,6 +152,21 @@
                         <ignoreClass>android.annotation.*</ignoreClass>
                       </ignoreClasses>
                     </banDuplicateClasses>
+                    <!-- The packages contain all dependencies of this module, except those of its tests. -->
+                    <bannedDependencies>
+                      <excludes>
+                        <exclude>io.mailraft:mailraft-harness</exclude>
+                        <exclude>io.mailraft:mailraft-testkit</exclude>
+                        <exclude>io.mailraft:mailraft-torture</exclude>
+                        <exclude>io.mailraft:*:*:test-jar</exclude>
+                        <exclude>org.assertj</exclude>
+                        <exclude>org.junit*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>*:*:*:*:test</include>
+                      </includes>
+                      <message>Code for tests would be in the packages. Give this dependency the scope "test".</message>
+                    </bannedDependencies>
                   </rules>
                 </configuration>
               </execution>

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mailraft.config.zone.ZoneSecurity;
+import io.mailraft.demo.SmtpSink;
+import io.mailraft.demo.cluster.Await;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
-import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.tls.Authorities;
 import io.mailraft.runtime.tls.HttpClients;
-import io.mailraft.testkit.SmtpSink;
-import io.mailraft.testkit.cluster.Await;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -133,7 +133,7 @@ final class AccessTokensTest {
                       new ZoneSecurity.OAuth2(url, "id", Optional.empty(), Optional.empty()))),
               "relay");
       AccessTokens tokens = tokens();
-      Supplier<List<HealthProblem>> problems =
+      Supplier<List<Problem>> problems =
           () -> {
             Findings findings = new Findings(Instant.EPOCH);
             tokens.check(logins, true, findings);

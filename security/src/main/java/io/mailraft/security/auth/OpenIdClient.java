@@ -41,9 +41,11 @@ import io.mailraft.config.document.ConsoleSettings;
 import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem;
 import io.mailraft.runtime.health.HealthProblem.Kind;
 import io.mailraft.runtime.health.HealthProblem.Severity;
+import io.mailraft.runtime.health.Problem;
+import io.mailraft.runtime.health.Problem.Kind;
+import io.mailraft.runtime.health.Problem.Severity;
 import io.mailraft.runtime.limit.ClientNetwork;
 import io.mailraft.runtime.shell.ShellCommand;
 import io.mailraft.runtime.text.TextForm;
@@ -305,14 +307,13 @@ public final class OpenIdClient {
   /** Adds a problem if the provider has refused the client secret that is still in use. */
   public void check(OpenIdConnect settings, Findings findings) {
     if (refused.filter(last -> last.equals(credentials(settings))).isPresent()) {
+      String text = "Single sign-on fails, because the provider refuses the client secret";
       findings.add(
-          HealthProblem.ofNode(
-              Kind.CREDENTIAL,
-              Severity.WARNING,
-              "Single sign-on fails, because the provider refuses the client secret",
-              settings.issuer() + " has answered invalid_client or unauthorized_client",
-              "create a new secret at the provider, and run "
-                  + ShellCommand.inQuotes("mailraft secret set %s", settings.secret())));
+          Problem.ofNode(Kind.CREDENTIAL, Severity.WARNING, text)
+              .withCause(settings.issuer() + " has answered invalid_client or unauthorized_client")
+              .withRemedy(
+                  "create a new secret at the provider, and run "
+                      + ShellCommand.inQuotes("mailraft secret set %s", settings.secret())));
     }
   }
 

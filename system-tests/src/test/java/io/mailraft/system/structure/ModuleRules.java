@@ -16,7 +16,10 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import java.lang.invoke.MethodHandles;
 import java.net.http.HttpClient;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -148,9 +151,10 @@ final class ModuleRules {
               ingress.submission feedback feedback.report feedback.unsubscribe admin admin.audit
               admin.diagnose admin.document admin.log admin.metrics admin.server admin.watchdog
               """),
-          new Imports("testkit", "api.."),
-          new Imports("ops", "api.. runtime.. config.. testkit.."),
-          new Imports("torture", "api.. testkit.."));
+          new Imports("demo", "api.."),
+          new Imports("testkit", "demo.."),
+          new Imports("ops", "api.. runtime.. config.. demo.."),
+          new Imports("torture", "api.. demo.. testkit.."));
 
   private static final List<LibraryOwner> LIBRARY_OWNERS =
       List.of(
@@ -193,7 +197,7 @@ final class ModuleRules {
     return noClasses()
         .that()
         .resideInAnyPackage(
-            Stream.of("api", "config", "ops", "testkit")
+            Stream.of("api", "config", "demo", "ops")
                 .map(module -> root + "." + module + "..")
                 .toArray(String[]::new))
         .should()
@@ -329,6 +333,34 @@ final class ModuleRules {
         .stream()
         .filter(count -> count.getValue() > limit)
         .map(count -> count.getKey() + " has " + count.getValue() + " classes")
+        .toList();
+  }
+
+  /** Returns the classes of a package that neither commands nor its own programs need. */
+  static List<String> unneededByProduct(String root, String name, JavaClasses classes) {
+    DescribedPredicate<JavaClass> isInside = resideInAPackage(root + "." + name + "..");
+    Set<JavaClass> needed = new HashSet<>();
+    Deque<JavaClass> open = new ArrayDeque<>();
+    classes.stream()
+        .filter(type ->
+            isInside.test(type)
+                ? type.tryGetMethod("main", String[].class).isPresent()
+                : type.getPackageName().startsWith(root + ".ops"))
+        .forEach(open::add);
+    while (!open.isEmpty()) {
+      JavaClass type = open.remove();
+      if (needed.add(type)) {
+        type.getDirectDependenciesFromSelf().stream()
+            .map(Dependency::getTargetClass)
+            .filter(isInside)
+            .forEach(open::add);
+      }
+    }
+    return classes.stream()
+        .filter(isInside)
+        .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+        .filter(type -> !needed.contains(type))
+        .map(JavaClass::getSimpleName)
         .toList();
   }
 

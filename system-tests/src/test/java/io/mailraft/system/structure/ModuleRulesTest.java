@@ -81,6 +81,14 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void the_module_demo_has_no_fixture_that_only_tests_need() {
+    assertThat(ModuleRules.unneededByProduct(ROOT, "demo", PROGRAM))
+        .as("classes that belong in testkit")
+        .isEmpty();
+    assertThat(ModuleRules.unneededByProduct(ROOT, "testkit", PROGRAM)).contains("PostfixProcess");
+  }
+
+  @Test
   void addresses_and_domains_are_not_compared_with_the_case_folding_of_unicode() {
     assertThat(violations(List.of(ModuleRules.asciiCase(ROOT)), PROGRAM)).isEmpty();
   }
@@ -166,7 +174,7 @@ final class ModuleRulesTest {
         .anyMatch(text -> text.contains("delivery.ImportsQueue") && text.contains("queue.Shard"))
         .anyMatch(text -> text.contains("node.ImportsOps") && text.contains("ops.Console"))
         .anyMatch(text -> text.contains("util.Unspecific"))
-        .noneMatch(text -> text.contains("ops.ImportsTestkit"))
+        .anyMatch(text -> text.contains("ops.ImportsTestkit") && text.contains("testkit.Sink"))
         .noneMatch(text -> text.contains("node.ImportsQueue"));
     assertThat(violations(List.of(ModuleRules.names(SAMPLES)), samples))
         .hasSize(1)
