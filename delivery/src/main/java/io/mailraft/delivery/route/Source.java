@@ -159,6 +159,14 @@ public final class Source {
     return address.filter(Inet4Address.class::isInstance).isPresent();
   }
 
+  /** Returns whether both sources are addresses that reach the same hosts; see {@link #reaches}. */
+  public boolean hasFamilyOf(Source other) {
+    return address.isPresent()
+        && other.address.isPresent()
+        && reaches(other.address.get())
+        && other.reaches(address.get());
+  }
+
   /** Returns whether the source is an IPv6 address. */
   boolean ipv6Only() {
     return address.isPresent() && !ipv4Only();

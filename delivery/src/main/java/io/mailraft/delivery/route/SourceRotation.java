@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,8 +43,9 @@ public final class SourceRotation {
   private record Credit(Source source, int messages, long sequence) {}
 
   private final Map<Source, Double> weights;
-  private final double totalWeight;
+
   private final List<Source> sources;
+  private final Optional<Source> family;
 
   /** Index in {@link #sources} for each turn of one round. */
   private final int[] turns;
@@ -57,7 +59,7 @@ public final class SourceRotation {
 
   SourceRotation(SequencedMap<Source, Double> weights) {
     this.weights = weights;
-    this.totalWeight = weights.values().stream().mapToDouble(Double::doubleValue).sum();
+
     // The families alternate, because many receivers have only one of them.
     List<List<Source>> families =
         List.copyOf(
@@ -70,6 +72,8 @@ public final class SourceRotation {
         Arrays.stream(spread(families.stream().mapToLong(List::size).toArray()))
             .mapToObj(family -> families.get(family).removeFirst())
             .toList();
+    this.family =
+        Optional.of(sources.getFirst()).filter(one -> sources.stream().allMatch(one::hasFamilyOf));
     long[] parts =
         sources.stream()
             .mapToLong(source -> Math.max(1, Math.round(weight(source) * TURNS_PER_WEIGHT)))
@@ -100,8 +104,9 @@ public final class SourceRotation {
     return weights.getOrDefault(source, 0.0);
   }
 
-  public double totalWeight() {
-    return totalWeight;
+  /** Returns one of the sources if all have the same address family. */
+  public Optional<Source> family() {
+    return family;
   }
 
   /** Returns the credits at a receiver. They are valid until the next call. */

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -97,6 +98,9 @@ final class Site {
   private int misses;
 
   private Optional<Hold> hold = Optional.empty();
+
+  /** The last source for whose address family the site had no address. */
+  private Optional<SiteSource> unsuited = Optional.empty();
 
   /** Time since which this node waits for any answer of the hosts; empty if it waits for none. */
   private Optional<Long> silentSinceNanos = Optional.empty();
@@ -290,15 +294,7 @@ final class Site {
   }
 
   boolean hasWaiting() {
-    if (!shared.isEmpty()) {
-      return true;
-    }
-    for (SiteSource siteSource : sources) {
-      if (!siteSource.pinned().isEmpty()) {
-        return true;
-      }
-    }
-    return false;
+    return !shared.isEmpty() || messages() > 0;
   }
 
   /** Moves a message of another sender to the front. Returns false if none waits. */
@@ -442,25 +438,25 @@ final class Site {
         : shared;
   }
 
+  private List<ActiveClaim> take(Function<ClaimQueue, List<ActiveClaim>> fromQueue) {
+    List<ActiveClaim> taken = new ArrayList<>(fromQueue.apply(shared));
+    sources.forEach(siteSource -> taken.addAll(fromQueue.apply(siteSource.pinned())));
+    return taken;
+  }
+
   /** Removes and returns all waiting claims. */
   List<ActiveClaim> drain() {
-    List<ActiveClaim> all = new ArrayList<>(shared.drain());
-    sources.forEach(siteSource -> all.addAll(siteSource.pinned().drain()));
-    return all;
+    return take(ClaimQueue::drain);
   }
 
   /** Removes and returns the claims that were taken at or before a time of the monotonic clock. */
   List<ActiveClaim> takeUntil(long nanos) {
-    List<ActiveClaim> taken = new ArrayList<>(shared.takeUntil(nanos));
-    sources.forEach(siteSource -> taken.addAll(siteSource.pinned().takeUntil(nanos)));
-    return taken;
+    return take(queue -> queue.takeUntil(nanos));
   }
 
   /** Removes and returns the waiting claims that match. */
   List<ActiveClaim> takeIf(Predicate<ActiveClaim> condition) {
-    List<ActiveClaim> taken = new ArrayList<>(shared.takeIf(condition));
-    sources.forEach(siteSource -> taken.addAll(siteSource.pinned().takeIf(condition)));
-    return taken;
+    return take(queue -> queue.takeIf(condition));
   }
 
   /**
@@ -487,8 +483,8 @@ final class Site {
     hold = Optional.of(fresh);
   }
 
-  Optional<Long> holdEndNanos() {
-    return hold.map(Hold::untilNanos);
+  Optional<Long> holdEndNanos(long nowNanos) {
+    return hold.map(Hold::untilNanos).filter(end -> end - nowNanos > 0);
   }
 
   /** Lets the site and its sources connect again at once. */
@@ -504,6 +500,17 @@ final class Site {
 
   void forgetMisses() {
     misses = 0;
+  }
+
+  void onUnsuited(SiteSource source) {
+    unsuited = Optional.of(source);
+  }
+
+  /** Returns whether a source is known to be useless, because another of its family is paused. */
+  boolean lacksFamilyOf(Source source, long nowNanos) {
+    return unsuited.isPresent()
+        && unsuited.get().source().hasFamilyOf(source)
+        && unsuited.get().health().activePause(nowNanos).isPresent();
   }
 
   void onConnected() {

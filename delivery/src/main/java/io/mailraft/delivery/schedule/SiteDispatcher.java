@@ -79,7 +79,7 @@ final class SiteDispatcher {
     useConnections(site);
     if (!site.domainClaims().isEmpty() || site.hasWaiting()) {
       reviews.at(site, events.now() + DomainClaimLimiter.REVIEW_NANOS);
-      site.holdEndNanos().ifPresent(end -> reviews.at(site, end));
+      site.holdEndNanos(events.now()).ifPresent(end -> reviews.at(site, end));
     }
   }
 
@@ -196,7 +196,7 @@ final class SiteDispatcher {
       }
       reviewSilence(site, zoneFull);
       reviewClaimLimits(site, zoneFull);
-      site.holdEndNanos().ifPresent(end -> reviews.at(site, end));
+      site.holdEndNanos(events.now()).ifPresent(end -> reviews.at(site, end));
       for (SiteSource siteSource : site.sources()) {
         siteSource
             .readyNanos()

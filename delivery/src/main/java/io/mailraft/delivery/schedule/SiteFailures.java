@@ -82,7 +82,10 @@ final class SiteFailures {
       case UNREACHABLE -> onUnreachable(siteSource, reply, host);
       case SOURCE_MISSING -> sources.pause(siteSource, reply, host);
       case PROXY -> onProxyFailed(siteSource, reply);
-      case ADDRESS_FAMILY -> siteSource.health().blockAddressFamily(reply, host, events.now());
+      case ADDRESS_FAMILY -> {
+        siteSource.health().blockAddressFamily(reply, host, events.now());
+        site.onUnsuited(siteSource);
+      }
       case BLOCKLISTED -> blocklist(siteSource, reply, host);
       case NO_SOCKET -> onNoSocket(site, reply);
       case UNANSWERED -> hold(site, UNANSWERED_NANOS, true, reply);

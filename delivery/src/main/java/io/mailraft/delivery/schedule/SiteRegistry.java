@@ -103,7 +103,7 @@ final class SiteRegistry {
               : traffic.computeIfAbsent(route.key(), _ -> new TrafficMeter(events.now()));
       site = new Site(listener, key, route, domain, rules(route, policy), meter);
       sites.put(key, site);
-      sources.recall(site);
+      sources.prepare(site);
     }
     site.route(route);
     events.changed(site);

@@ -183,10 +183,11 @@ final class SiteSource implements ConnectionLimits.Claimant {
     return firstOpeningNanos.isPresent();
   }
 
-  /** Returns whether the source has only attempts, of which the first takes long. */
-  boolean hangs(long nowNanos) {
-    return counts.connected() == 0
-        && nowNanos - firstOpeningNanos.orElse(nowNanos) >= PATIENCE_NANOS;
+  /** Returns for how long the source has had attempts to connect, and no connection. */
+  long openingNanos(long nowNanos) {
+    return counts.connected() == 0 && counts.opening() > 0
+        ? nowNanos - firstOpeningNanos.orElse(nowNanos)
+        : 0;
   }
 
   long sinceNanos() {
@@ -207,7 +208,7 @@ final class SiteSource implements ConnectionLimits.Claimant {
     return !connections.isEmpty()
         || !pinned.isEmpty()
         || reachedLimit.isPresent()
-        || awaitedUntilNanos.filter(end -> nowNanos - end < 0).isPresent();
+        || awaitedUntilNanos.filter(end -> nowNanos - end < PASSED_OVER_NANOS).isPresent();
   }
 
   /** Returns the limits by the current assignment. */
@@ -244,6 +245,13 @@ final class SiteSource implements ConnectionLimits.Claimant {
   /** Returns whether send permits are known to be unavailable. */
   boolean blocked() {
     return permitEntry.isPresent() && permitEntry.get().blocked();
+  }
+
+  boolean waitsLongForWarmUp(long nowNanos) {
+    return source.warmsUp()
+        && permitEntry
+            .filter(one -> one.waits() && nowNanos - one.sinceNanos() >= PATIENCE_NANOS)
+            .isPresent();
   }
 
   /** Returns the connection limit that prevented the last connection; empty if there was none. */

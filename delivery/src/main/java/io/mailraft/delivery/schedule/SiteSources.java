@@ -96,9 +96,18 @@ final class SiteSources {
     return created;
   }
 
-  /** Gives a new site the source that has last worked there, so that the site counts as tested. */
-  void recall(Site site) {
+  /**
+   * Gives a new site the source whose turn it is, and the one that has last worked there, so that
+   * the site counts as tested.
+   */
+  void prepare(Site site) {
     if (plan.pool().sources().size() > 1) {
+      plan.pool()
+          .rotations()
+          .getFirst()
+          .at(site.destination().receiver())
+          .next(1, _ -> true, _ -> true)
+          .forEach(source -> of(site, source));
       healthCache
           .lastWorking(site.standingName())
           .flatMap(plan.pool()::named)
@@ -153,7 +162,9 @@ final class SiteSources {
 
   /** Returns whether a further source may have room, because each has its own limits. */
   boolean mayNeedMore(Site site) {
-    return hasLimitsBySource(site) && healthCache.hasRoomForStates();
+    return healthCache.hasRoomForStates()
+        && (hasLimitsBySource(site)
+            || site.sources().stream().anyMatch(one -> one.waitsLongForWarmUp(events.now())));
   }
 
   private boolean hasLimitsBySource(Site site) {
@@ -426,8 +437,12 @@ final class SiteSources {
 
   /** Returns whether a source can be used for the site, now or when a limit has room. */
   boolean usable(Site site) {
-    return !hasNoConnectionShare(site)
-        && any(site, source -> of(site, source).usable(events.now()));
+    return !hasNoConnectionShare(site) && any(site, source -> usable(site, source));
+  }
+
+  private boolean usable(Site site, Source source) {
+    return (site.source(source).isPresent() || !site.lacksFamilyOf(source, events.now()))
+        && of(site, source).usable(events.now());
   }
 
   /** Returns whether this node has no share of some connection limit, for all sources. */
@@ -445,7 +460,7 @@ final class SiteSources {
 
   /** Returns whether a source is usable and has sends left for the day. */
   boolean eligible(Site site, Source source) {
-    return !isSpent(site, source) && of(site, source).usable(events.now());
+    return !isSpent(site, source) && usable(site, source);
   }
 
   /** Returns the same for a source with state, and does not count as a use of it. */
@@ -481,8 +496,7 @@ final class SiteSources {
   /** Pauses a source because its site does not work for it. */
   void pause(SiteSource failed, SmtpReply reply, String host) {
     Site site = failed.site();
-    boolean isLast =
-        !any(site, other -> !other.equals(failed.source()) && of(site, other).usable(events.now()));
+    boolean isLast = !any(site, other -> !other.equals(failed.source()) && usable(site, other));
     failed.health().dead(reply, host, isLast, events.now(), random);
     keep(failed);
   }

@@ -69,10 +69,14 @@ final class SourceBalancer {
     this.sources = sources;
   }
 
+  /** Returns the rotations whose sources may be usable at a site. */
   private List<SourceRotation> rotations(Site site) {
-    return plan.pool().sources().size() > 1 && sources.anyEligible(site)
-        ? plan.pool().rotations()
-        : List.of();
+    return plan.pool().sources().size() <= 1 || !sources.anyEligible(site)
+        ? List.of()
+        : plan.pool().rotations().stream()
+            .filter(one ->
+                one.family().filter(source -> site.lacksFamilyOf(source, events.now())).isEmpty())
+            .toList();
   }
 
   private static boolean hasNoConnection(Site site, Source source) {
@@ -86,23 +90,16 @@ final class SourceBalancer {
       var _ =
           credits.next(
               CANDIDATES, one -> hasNoConnection(site, one), one -> sources.eligible(site, one));
-      List<SiteSource> sharing = new ArrayList<>();
-      double total = rotation.totalWeight();
-      for (SiteSource each : site.sources()) {
-        if (rotation.weight(each.source()) > 0 && sources.eligible(each)) {
-          sharing.add(each);
-        } else {
-          total -= rotation.weight(each.source());
-        }
-      }
-      List<Position> positions = new ArrayList<>(sharing.size());
-      for (SiteSource each : sharing) {
-        positions.add(
-            new Position(
-                each, rotation.weight(each.source()) / total, credits.owed(each.source())));
-      }
-      if (!positions.isEmpty()) {
-        return positions.stream()
+      List<SiteSource> sharing =
+          site.sources().stream()
+              .filter(one -> rotation.weight(one.source()) > 0 && sources.eligible(one))
+              .toList();
+      double total = sharing.stream().mapToDouble(one -> rotation.weight(one.source())).sum();
+      if (total > 0) {
+        return sharing.stream()
+            .map(one ->
+                new Position(
+                    one, rotation.weight(one.source()) / total, credits.owed(one.source())))
             .sorted(Comparator.comparingInt(Position::owed).reversed())
             .toList();
       }
@@ -161,8 +158,18 @@ final class SourceBalancer {
 
   private Optional<SiteSource> choose(
       Site site, int connectionsMax, Predicate<SiteSource> mayOpen) {
+    // Only a source that has worked can show whether the others hang, or the site.
+    return choose(site, connectionsMax, 0, mayOpen)
+        .or(() ->
+            Optional.of(hangingAttempts(site))
+                .filter(hanging -> hanging > 0)
+                .flatMap(hanging ->
+                    choose(site, connectionsMax, hanging, one -> works(one) && mayOpen.test(one))));
+  }
+
+  private Optional<SiteSource> choose(
+      Site site, int connectionsMax, int hanging, Predicate<SiteSource> mayOpen) {
     ConnectionCounts counts = site.counts();
-    int hanging = hangingAttempts(site);
     if (site.messages() <= counts.taking() - hanging
         || counts.busy() >= connectionsMax
         || counts.unproven() - hanging >= Math.max(1, counts.proven())
@@ -269,16 +276,26 @@ final class SourceBalancer {
     if (site.counts().opening() == 0) {
       return 0;
     }
-    int hanging = 0;
-    boolean otherWorks = false;
-    for (SiteSource each : site.sources()) {
-      if (each.counts().connected() == 0 && each.counts().opening() > 0) {
-        hanging += each.hangs(events.now()) ? each.counts().opening() : 0;
-      } else {
-        otherWorks |= each.health().isTested(events.now());
-      }
-    }
-    return otherWorks ? hanging : 0;
+    OptionalLong usual =
+        site.sources().stream()
+            .filter(this::works)
+            .mapToLong(one -> one.health().greetingNanos())
+            .max();
+    return usual.isEmpty()
+        ? 0
+        : site.sources().stream()
+            .filter(one ->
+                one.openingNanos(events.now()) >= SiteSource.PATIENCE_NANOS + 2 * usual.getAsLong())
+            .mapToInt(one -> one.counts().opening())
+            .sum();
+  }
+
+  /**
+   * Returns whether a source has lately reached its site, and does not wait for a first connection.
+   */
+  private boolean works(SiteSource one) {
+    return one.health().isTested(events.now())
+        && (one.counts().connected() > 0 || one.counts().opening() == 0);
   }
 
   private static boolean countsUnder(SiteSource siteSource, Set<String> limits) {

@@ -61,6 +61,7 @@ final class SourceHealth {
   private volatile Optional<Pause> lastPause = Optional.empty();
   private volatile Optional<Long> testedNanos = Optional.empty();
   private volatile String localAddress = "";
+  private volatile long greetingNanos;
 
   /** Returns the current pause; empty if the source can be used. */
   Optional<Pause> activePause(long nowNanos) {
@@ -71,6 +72,15 @@ final class SourceHealth {
   /** Called when a connection was opened from an address. */
   void onOpened(String address) {
     localAddress = address;
+  }
+
+  /** Returns the time that the greeting and TLS of the last connection took. */
+  long greetingNanos() {
+    return greetingNanos;
+  }
+
+  void greetingNanos(long nanos) {
+    greetingNanos = nanos;
   }
 
   /** Returns the local address of the last connection; empty if there was none. */

@@ -277,7 +277,7 @@ public final class Zone implements DeliveryMetrics.ZoneGauges {
         claimLimiter.free(replaced, events.now());
         scheduler.closeIdle(replaced.connections().toList());
       }
-      sites.all().forEach(this::applyLimits);
+      sites.all().forEach(this::closeAboveLimits);
       scheduler.closeIdleAboveLimit();
       if (hasLentAll()) {
         // A spare node waits for their share. With dropped packets, they would last for minutes.
@@ -288,7 +288,7 @@ public final class Zone implements DeliveryMetrics.ZoneGauges {
     });
   }
 
-  private void applyLimits(Site site) {
+  private void closeAboveLimits(Site site) {
     for (SiteSource siteSource : site.sources()) {
       failures.closeUnusable(siteSource);
       int excess = resources.connectionLimits().excess(siteSource.limits().caps());

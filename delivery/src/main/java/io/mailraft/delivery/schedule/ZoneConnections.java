@@ -122,6 +122,7 @@ final class ZoneConnections {
             scheduler.enter(pooled, State.ACTIVE);
             site.onConnected();
             siteSource.health().onOpened(connection.localAddress());
+            siteSource.health().greetingNanos(pauseNanos);
             if (pauseNanos > QUICK_OPENING_NANOS && siteSource.counts().connected() == 1) {
               // A further connection would come too late, unless the mail lasts as long as the
               // pause.

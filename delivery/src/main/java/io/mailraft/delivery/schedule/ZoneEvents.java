@@ -70,7 +70,7 @@ final class ZoneEvents {
         });
   }
 
-  /** Answers a question about the state. It starts nothing. */
+  /** Answers a question about the state. It moves no claim and no connection. */
   synchronized <T> T read(Supplier<T> reader) {
     nowNanos = timers.nanoTime();
     T result = reader.get();

@@ -41,8 +41,6 @@ import io.mailraft.config.document.ConsoleSettings;
 import io.mailraft.config.document.ConsoleSettings.OpenIdConnect;
 import io.mailraft.queue.shard.row.StoredTexts;
 import io.mailraft.runtime.health.Findings;
-import io.mailraft.runtime.health.HealthProblem.Kind;
-import io.mailraft.runtime.health.HealthProblem.Severity;
 import io.mailraft.runtime.health.Problem;
 import io.mailraft.runtime.health.Problem.Kind;
 import io.mailraft.runtime.health.Problem.Severity;

@@ -399,6 +399,28 @@ final class ModuleRules {
         .because("a scheduler hides the errors of its tasks; use PeriodicTasks");
   }
 
+  /** Returns the rule for packages that must run in simulated time. */
+  static ArchRule simulated(String packages) {
+    List<String> forbidden =
+        List.of(
+            "io.netty.",
+            "java.lang.System.",
+            "java.time.Instant.now",
+            "java.util.concurrent.Executor",
+            "java.util.concurrent.Scheduled",
+            "java.util.concurrent.ThreadLocalRandom");
+    return noClasses()
+        .that()
+        .resideInAPackage(packages)
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "a socket, thread or clock is used",
+                access ->
+                    forbidden.stream().anyMatch(access.getTarget().getFullName()::startsWith)))
+        .because("a simulation could not replace it; use Timers and Connector");
+  }
+
   /** Returns the rule that only some classes use reflection on members or load classes by name. */
   static ArchRule reflection(Set<String> allowed) {
     return noClasses()

@@ -167,6 +167,17 @@ final class ModuleRulesTest {
   }
 
   @Test
+  void the_scheduler_has_no_sockets_threads_or_clocks() {
+    assertThat(violations(List.of(ModuleRules.simulated(ROOT + ".delivery.schedule..")), PROGRAM))
+        .isEmpty();
+    assertThat(
+            String.join(
+                "\n",
+                violations(List.of(ModuleRules.simulated(ROOT + ".delivery.engine")), PROGRAM)))
+        .contains("System.nanoTime", "io.netty", "ThreadLocalRandom");
+  }
+
+  @Test
   void the_rules_find_violations_in_sample_classes() {
     JavaClasses samples = new ClassFileImporter().importPackages(SAMPLES);
     List<String> violations = violations(ModuleRules.modules(SAMPLES), samples);

@@ -2,6 +2,7 @@ package io.mailraft.delivery.schedule.simulation;
 
 import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.receiver.Throttle.Scope;
+import io.mailraft.config.zone.ZonePool.Ipv6;
 import io.mailraft.config.zone.ZonePool.PoolHash;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
@@ -62,7 +63,7 @@ public final class Campaign implements Runnable {
             .filter(_ -> random.nextInt(4) > 0)
             .toList();
     PoolHash hash = random.nextInt(6) > 0 ? PoolHash.NONE : pick(List.of(PoolHash.values()));
-    return new Simulation.Settings(pick(CONNECTIONS), List.of(), hash, throttles)
+    return new Simulation.Settings(pick(CONNECTIONS), List.of(), Ipv6.AUTO, hash, throttles)
         .withPool(pick(POOL_SIZES), 1 + random.nextInt(5), 1, 1 + random.nextInt(2));
   }
 
@@ -89,14 +90,16 @@ public final class Campaign implements Runnable {
     simulation.change(Simulation.Settings.of(100));
     simulation.passUntil(Duration.ofHours(6), "all messages end", () -> simulation.open() == 0);
     simulation.passUntil(
-        Duration.ofMinutes(10),
+        Duration.ofMinutes(20),
         "all state is gone",
         () ->
-            simulation.connections.isEmpty()
+            !simulation.timers.hasTasks()
+                && simulation.connections.isEmpty()
                 && simulation.zone.siteStatuses().isEmpty()
                 && simulation.zone.limitedDomains() == 0);
     Set<Kind> accepting =
-        EnumSet.of(Kind.HEALTHY, Kind.SLOW, Kind.PAUSING, Kind.GREYLISTING, Kind.LIMITING);
+        EnumSet.of(
+            Kind.HEALTHY, Kind.IPV4_ONLY, Kind.SLOW, Kind.PAUSING, Kind.GREYLISTING, Kind.LIMITING);
     for (Outcome end : simulation.ends) {
       if (end instanceof Outcome.Delivered
           != accepting.contains(simulation.hostOf(end.claim()).kind)) {

@@ -70,7 +70,12 @@ final class SimulatedConnection implements Connector.Attempt, HostConnection {
   }
 
   private void connect() {
-    if (!listener.useHost(host.name, host.address)) {
+    host.attempts++;
+    if (host.kind == Kind.NO_ADDRESS) {
+      fail(Failure.NO_HOST, SmtpReply.of(550, "5.4.4", "No address"));
+    } else if (host.kind == Kind.IPV4_ONLY && source.contains(":")) {
+      fail(Failure.ADDRESS_FAMILY, SmtpReply.of(451, "4.4.4", "No address of the family"));
+    } else if (!listener.useHost(host.name, host.address)) {
       fail(Failure.LIMITED, SmtpReply.of(451, "4.4.5", "The connection limit is reached"));
     } else if (host.kind == Kind.DEAD) {
       host.hasFailed = true;

@@ -28,6 +28,10 @@ final class SimulatedHost {
     LIMITING(200, 300),
     /** Defers each recipient, and the domain has a second host. */
     DEFERRING(200, 300),
+    /** Has no IPv6 address. */
+    IPV4_ONLY(200, 300),
+    /** The MX record leads to a name without an address. */
+    NO_ADDRESS(0, 0),
     /** The name servers of the domain do not answer. */
     NO_DNS(0, 0);
 
@@ -49,6 +53,7 @@ final class SimulatedHost {
 
   Kind kind;
   boolean hasFailed;
+  int attempts;
   int opened;
   int delivered;
 

@@ -7,6 +7,8 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.receiver.Throttle.Scope;
+import io.mailraft.config.zone.ZonePool.Ipv6;
+import io.mailraft.config.zone.ZonePool.PoolHash;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.engine.rig.Rig;
 import io.mailraft.delivery.reach.OtherNodes;
@@ -17,10 +19,13 @@ import io.mailraft.runtime.flow.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Decisions of the scheduler about hosts that are slow or silent, and about large pools. */
 final class SimulatedHostsTest {
@@ -155,14 +160,51 @@ final class SimulatedHostsTest {
       assertThat(simulation.zone.siteReports()).allMatch(site -> site.sources().size() <= 5);
       simulation.passUntil(ofMinutes(1), "all messages", () -> simulation.open() == 0);
       opened.add(hosts.stream().mapToInt(host -> host.opened).sum());
-      assertThat(
-              simulation.ends.stream()
-                  .map(end -> ((Outcome.Delivered) end).source())
-                  .distinct()
-                  .count())
-          .isGreaterThan(size * 9L / 10);
+      var bySource =
+          simulation.ends.stream()
+              .collect(
+                  Collectors.groupingBy(
+                      end -> ((Outcome.Delivered) end).source(), Collectors.counting()));
+      assertThat(bySource.values()).hasSize(size).allMatch(count -> count <= 2 + 2200 / size);
     }
     assertThat(opened.getLast()).isLessThan(opened.getFirst() * 11 / 10);
+  }
+
+  @Test
+  void a_slow_greeting_does_not_make_the_sources_of_a_pool_compete() {
+    Simulation simulation = new Simulation(1, Settings.of(100).withPool(1000, 1));
+    SimulatedHost host = simulation.host(Kind.PAUSING);
+    for (int i = 0; i < 5; i++) {
+      assertDelivered(simulation, BULK, host, ofSeconds(40));
+      simulation.pass(ofMinutes(1));
+    }
+    assertThat(host.opened).isEqualTo(5);
+  }
+
+  @Test
+  void a_host_that_stops_greeting_gets_two_connections_of_a_large_pool() {
+    Simulation simulation = new Simulation(1, Settings.of(100).withPool(1000, 1));
+    SimulatedHost host = simulation.host(Kind.HEALTHY);
+    assertDelivered(simulation, BULK, host, ofSeconds(1));
+    simulation.pass(ofMinutes(1));
+    host.kind = Kind.MUTE;
+    simulation.send(BULK, host, 1);
+    simulation.pass(ofMinutes(1));
+    assertThat(host.connections).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"AUTO", "PREFER"})
+  void a_host_without_ipv6_is_not_tried_from_each_ipv6_source(Ipv6 ipv6) {
+    List<String> pool =
+        Stream.concat(
+                IntStream.range(1, 1000).mapToObj(i -> "2001:db8:1::" + i), Stream.of("192.0.2.1"))
+            .toList();
+    Simulation simulation =
+        new Simulation(1, new Settings(20, pool, ipv6, PoolHash.NONE, List.of()));
+    SimulatedHost host = simulation.host(Kind.IPV4_ONLY);
+    assertDelivered(simulation, BULK, host, ofSeconds(1));
+    assertThat(host.attempts).isLessThanOrEqualTo(5);
   }
 
   @Test

@@ -7,6 +7,8 @@ import java.util.PriorityQueue;
 
 /** Timers in simulated time. Tasks run on the calling thread, in the order of their times. */
 public final class SimulatedTimers implements Timers {
+  private static final int TASKS_AT_ONCE_MAX = 100_000;
+
   private record Task(long atNanos, long sequence, Runnable action) {}
 
   private final PriorityQueue<Task> tasks =
@@ -33,13 +35,22 @@ public final class SimulatedTimers implements Timers {
   /** Does the same, and calls a check after each task. */
   void pass(Duration time, Runnable check) {
     long end = nowNanos + time.toNanos();
+    int atOnce = 0;
     while (!tasks.isEmpty() && tasks.element().atNanos() <= end) {
       Task task = tasks.remove();
+      atOnce = task.atNanos() == nowNanos ? atOnce + 1 : 0;
+      if (atOnce > TASKS_AT_ONCE_MAX) {
+        throw new AssertionError("endless loop: the time does not advance");
+      }
       nowNanos = task.atNanos();
       task.action().run();
       check.run();
     }
     nowNanos = end;
+  }
+
+  boolean hasTasks() {
+    return !tasks.isEmpty();
   }
 
   /** Returns whether all consequences of the last event have happened. */

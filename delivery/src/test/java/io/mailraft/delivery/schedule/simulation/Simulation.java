@@ -84,9 +84,10 @@ final class Simulation implements Connector {
    *
    * @param pool sources, written as for {@link Rig#pooled}
    */
-  record Settings(int connections, List<String> pool, PoolHash hash, List<Throttle> throttles) {
+  record Settings(
+      int connections, List<String> pool, Ipv6 ipv6, PoolHash hash, List<Throttle> throttles) {
     static Settings of(int connections, Throttle... throttles) {
-      return new Settings(connections, List.of(), PoolHash.NONE, List.of(throttles));
+      return new Settings(connections, List.of(), Ipv6.AUTO, PoolHash.NONE, List.of(throttles));
     }
 
     /** Returns the same settings with a pool whose weights repeat. */
@@ -97,6 +98,7 @@ final class Simulation implements Connector {
               .mapToObj(
                   i -> "10.0." + i / 250 + "." + (1 + i % 250) + "*" + weights[i % weights.length])
               .toList(),
+          ipv6,
           hash,
           throttles);
     }
@@ -104,10 +106,7 @@ final class Simulation implements Connector {
     ZoneAssignment assignment() {
       ZoneConfig zone =
           Rig.pooled(
-              Rig.zone(Optional.empty(), 25, connections),
-              Ipv6.AUTO,
-              hash,
-              pool.toArray(String[]::new));
+              Rig.zone(Optional.empty(), 25, connections), ipv6, hash, pool.toArray(String[]::new));
       return new ZoneAssignment(
           zone,
           connections,
