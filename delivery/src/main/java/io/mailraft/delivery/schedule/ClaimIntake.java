@@ -140,7 +140,7 @@ final class ClaimIntake {
       if (route.isDone()) {
         cached.put(domain, route.join());
       } else {
-        var _ = route.thenAccept(found -> events.run(() -> onRouted(Map.of(domain, found))));
+        var _ = route.thenAccept(found -> events.after(0, () -> onRouted(Map.of(domain, found))));
       }
     }
     if (!cached.isEmpty()) {

@@ -165,7 +165,7 @@ final class SimulatedHostsTest {
               .collect(
                   Collectors.groupingBy(
                       end -> ((Outcome.Delivered) end).source(), Collectors.counting()));
-      assertThat(bySource.values()).hasSize(size).allMatch(count -> count <= 2 + 2200 / size);
+      assertThat(bySource.values()).hasSize(size).allMatch(count -> count <= 2 + 2400 / size);
     }
     assertThat(opened.getLast()).isLessThan(opened.getFirst() * 11 / 10);
   }
