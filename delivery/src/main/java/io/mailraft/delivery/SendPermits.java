@@ -12,30 +12,6 @@ import java.util.List;
  */
 public interface SendPermits {
 
-  /** Grants every permit. */
-  SendPermits NONE =
-      new SendPermits() {
-        @Override
-        public int take(List<String> counters, int most) {
-          return most;
-        }
-
-        @Override
-        public void await(List<String> counters, int sends, Runnable room) {
-          throw new IllegalStateException("no counter is throttled");
-        }
-
-        @Override
-        public boolean ready(List<String> counters) {
-          return true;
-        }
-
-        @Override
-        public boolean spent(String warmUpCounter) {
-          return false;
-        }
-      };
-
   /**
    * Takes permits to start sends now, under all of the counters. The sends must start at once;
    * permits cannot be stored.

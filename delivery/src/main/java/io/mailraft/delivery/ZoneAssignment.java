@@ -33,18 +33,6 @@ public record ZoneAssignment(
     Duration blocklistPause,
     Map<String, Integer> owners) {
 
-  /** Creates an assignment in which no other node has a source of this one. */
-  public ZoneAssignment(
-      ZoneConfig config,
-      int connections,
-      List<PoolSource> sources,
-      List<PoolSource> elsewhere,
-      ReceiverResolver receivers,
-      Shares shares,
-      Duration blocklistPause) {
-    this(config, connections, sources, elsewhere, receivers, shares, blocklistPause, Map.of());
-  }
-
   public ZoneAssignment {
     owners = Map.copyOf(owners);
     sources = List.copyOf(sources);

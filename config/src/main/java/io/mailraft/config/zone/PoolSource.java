@@ -32,16 +32,6 @@ public record PoolSource(
     id = idOf(id);
   }
 
-  /** Creates a source without a proxy. */
-  public PoolSource(
-      String id,
-      Optional<String> name,
-      int weight,
-      Optional<WarmUp> warmUp,
-      Optional<InetAddress> publicAddress) {
-    this(id, name, weight, warmUp, publicAddress, Optional.empty());
-  }
-
   /** Returns the address; empty if the source is a node. */
   public Optional<InetAddress> address() {
     return HostNames.literal(id);

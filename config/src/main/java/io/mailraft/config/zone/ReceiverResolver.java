@@ -73,11 +73,6 @@ public final class ReceiverResolver {
     this.fixedDefaultRules = merge(List.of(), List.of(), true);
   }
 
-  /** Creates a resolver without profiles and automatic actions. */
-  public ReceiverResolver(ZoneConfig zone, ReceiverTable general) {
-    this(zone, general, ReceiverTable.NONE, ReceiverActions.NONE);
-  }
-
   /**
    * Returns the policy for a domain.
    *

@@ -33,6 +33,7 @@ final class ClusterDocumentYamlTest {
           Optional.empty(),
           1,
           Optional.empty(),
+          Optional.empty(),
           Optional.empty());
 
   @Test
@@ -80,11 +81,13 @@ final class ClusterDocumentYamlTest {
                             Optional.of("a.mx.example"),
                             3,
                             Optional.empty(),
+                            Optional.empty(),
                             Optional.empty()),
                         new PoolSource(
                             InetAddress.ofLiteral("2001:db8::10").getHostAddress(),
                             Optional.of("a.mx.example"),
                             1,
+                            Optional.empty(),
                             Optional.empty(),
                             Optional.empty())),
                     ZonePool.Ipv6.AUTO,

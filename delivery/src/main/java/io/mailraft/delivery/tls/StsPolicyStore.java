@@ -8,20 +8,6 @@ import java.util.Optional;
  * may block.
  */
 public interface StsPolicyStore {
-  /** Store without content. */
-  StsPolicyStore EMPTY =
-      new StsPolicyStore() {
-        @Override
-        public Optional<Stored> read(String domain) {
-          return Optional.empty();
-        }
-
-        @Override
-        public void write(String domain, Stored policy) {
-          // The policy stays in the memory of this node.
-        }
-      };
-
   /**
    * A policy as it was fetched.
    *

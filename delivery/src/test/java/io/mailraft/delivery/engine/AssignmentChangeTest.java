@@ -80,7 +80,8 @@ class AssignmentChangeTest {
         List.of(),
         Rig.receivers(plan.config(), throttles),
         plan.shares(),
-        plan.blocklistPause());
+        plan.blocklistPause(),
+        Map.of());
   }
 
   private void ends(Rig rig) throws InterruptedException {

@@ -59,7 +59,8 @@ class ChangedZoneTest {
         List.of(),
         plan.receivers(),
         plan.shares(),
-        plan.blocklistPause());
+        plan.blocklistPause(),
+        Map.of());
   }
 
   private static ZoneAssignment to(ZoneAssignment plan, int port) {

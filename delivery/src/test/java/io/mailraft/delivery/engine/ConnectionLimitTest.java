@@ -111,7 +111,8 @@ class ConnectionLimitTest {
         List.of(),
         plan.receivers(),
         plan.shares(),
-        plan.blocklistPause());
+        plan.blocklistPause(),
+        Map.of());
   }
 
   private static Claim in(Claim claim, String zone) {
@@ -295,7 +296,8 @@ class ConnectionLimitTest {
               Rig.receivers(
                   rig.plan().config(), Rig.throttles(Rig.connections(MX, 2, Scope.CLUSTER))),
               plan.shares(),
-              plan.blocklistPause()));
+              plan.blocklistPause(),
+              Map.of()));
       feeder.await("two connections are left", () -> sink.openConnections() <= 2);
       busy.most.set(0);
       feeder.awaitEnds(600);

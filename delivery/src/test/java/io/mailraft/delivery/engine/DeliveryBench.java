@@ -12,7 +12,7 @@ import io.mailraft.delivery.MessageMetadata;
 import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.OutcomeSink;
 import io.mailraft.delivery.ReturnPaths;
-import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.UnlimitedPermits;
 import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.RecordedDemand;
 import io.mailraft.delivery.engine.rig.Rig;
@@ -89,7 +89,7 @@ public final class DeliveryBench {
                 id -> new OneChunk(body),
                 epoch -> true,
                 outcomes,
-                SendPermits.NONE,
+                new UnlimitedPermits(),
                 new RecordedDemand(),
                 RefusalListener.NONE,
                 zone -> List.of()),

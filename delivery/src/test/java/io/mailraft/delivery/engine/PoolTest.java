@@ -255,8 +255,12 @@ class PoolTest {
   @ValueSource(ints = {1, 60})
   void a_source_in_its_warm_up_gets_its_share(int atOnce) throws Exception {
     WarmUp warmUp = new WarmUp(Optional.empty(), List.of(100), false, Optional.empty());
-    PoolSource warm = new PoolSource(A, Optional.empty(), 1, Optional.empty(), Optional.empty());
-    PoolSource cold = new PoolSource(B, Optional.empty(), 1, Optional.of(warmUp), Optional.empty());
+    PoolSource warm =
+        new PoolSource(
+            A, Optional.empty(), 1, Optional.empty(), Optional.empty(), Optional.empty());
+    PoolSource cold =
+        new PoolSource(
+            B, Optional.empty(), 1, Optional.of(warmUp), Optional.empty(), Optional.empty());
     try (SmtpSink sink = sink(SinkScript.OBEDIENT);
         Rig rig =
             Rig.to(sink.port())
@@ -502,7 +506,8 @@ class PoolTest {
               List.of(),
               served.receivers(),
               served.shares(),
-              served.blocklistPause()));
+              served.blocklistPause(),
+              Map.of()));
       assertThat(rig.await(4)).allMatch(Outcome.Returned.class::isInstance);
       assertThat(rig.recordedDemand.wants("default")).isZero();
       assertThat(rig.deliverOne()).isInstanceOf(Outcome.Returned.class);
@@ -532,7 +537,8 @@ class PoolTest {
               List.of(),
               rig.plan().receivers(),
               rig.plan().shares(),
-              rig.plan().blocklistPause()));
+              rig.plan().blocklistPause(),
+              Map.of()));
       rig.await(200);
       Await.until(Rig.TIMEOUT, "two connections are left", () -> sink.openConnections() <= 2);
     }

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Settings for receivers in the cluster document, with one next hop for all domains. */
@@ -33,7 +34,8 @@ class ReceiverSettingsTest {
         List.of(),
         document.receivers(zone),
         plan.shares(),
-        plan.blocklistPause());
+        plan.blocklistPause(),
+        Map.of());
   }
 
   private static Duration delay(Outcome outcome) {

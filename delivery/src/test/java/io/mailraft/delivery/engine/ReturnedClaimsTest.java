@@ -18,6 +18,7 @@ import io.mailraft.demo.SinkScript;
 import io.mailraft.demo.SmtpSink;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +61,7 @@ class ReturnedClaimsTest {
         warming
             ? Optional.of(new WarmUp(Optional.empty(), List.of(1), false, Optional.empty()))
             : Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -83,7 +85,8 @@ class ReturnedClaimsTest {
         all.subList(own, all.size()),
         rig.plan().receivers(),
         rig.plan().shares(),
-        rig.plan().blocklistPause());
+        rig.plan().blocklistPause(),
+        Map.of());
   }
 
   private static Claim claim(Rig rig, String domain, Claim.OtherSources others) {

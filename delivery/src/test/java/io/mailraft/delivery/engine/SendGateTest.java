@@ -504,7 +504,8 @@ class SendGateTest {
               List.of(),
               one.receivers(),
               one.shares(),
-              one.blocklistPause());
+              one.blocklistPause(),
+              Map.of());
       rig.engine.zones(java.util.Map.of("default", one, "other", other));
       List<Claim> claims = new ArrayList<>();
       for (int i = 0; i < domains; i++) {

@@ -86,6 +86,7 @@ class ProxiedSourceTest {
         Optional.empty(),
         1,
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -161,7 +161,8 @@ class SourcePoolTest {
             List.of(),
             whole.receivers(),
             whole.shares(),
-            whole.blocklistPause());
+            whole.blocklistPause(),
+            Map.of());
     assertThat(new SourcePool(none, "mx.example", OWN).sources()).isEmpty();
   }
 
@@ -176,7 +177,8 @@ class SourcePoolTest {
             all.stream().filter(source -> !own.contains(source)).toList(),
             whole.receivers(),
             whole.shares(),
-            whole.blocklistPause()),
+            whole.blocklistPause(),
+            Map.of()),
         "mx.example",
         OWN);
   }
@@ -253,7 +255,8 @@ class SourcePoolTest {
             Optional.empty(),
             1,
             Optional.empty(),
-            Optional.of(InetAddress.ofLiteral("192.0.2.7")));
+            Optional.of(InetAddress.ofLiteral("192.0.2.7")),
+            Optional.empty());
     Source source = Source.of(behindNat, "mx.example");
     assertThat(source.names(InetAddress.ofLiteral("10.0.0.7")))
         .containsExactly("10.0.0.7", "192.0.2.7", "mx.example");

@@ -73,7 +73,8 @@ final class MessageInspection implements AutoCloseable {
                 context.limits().maxRecipients() + HookMessage.ADDED_RECIPIENTS_MAX,
                 headers.fields(),
                 routes::zoneOf,
-                decision));
+                decision,
+                List.of()));
     readers = hooks.contentReaders(inspected);
     message = Optional.of(inspected);
   }

@@ -37,7 +37,8 @@ public final class HookParsers {
             10_000,
             fields,
             _ -> "default",
-            HookDecision.NONE));
+            HookDecision.NONE,
+            List.of()));
   }
 
   public static Message message() {

@@ -56,19 +56,8 @@ public record HookDecision(
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty());
-
-  /** Creates a decision without notes. */
-  public HookDecision(
-      Optional<String> sender,
-      Optional<Duration> defer,
-      Optional<String> zone,
-      Optional<DkimChoice> dkim,
-      Optional<String> hold,
-      Optional<String> discard,
-      Optional<Priority> priority) {
-    this(sender, defer, zone, dkim, hold, discard, priority, List.of());
-  }
+          Optional.empty(),
+          List.of());
 
   /** Returns the decision not to deliver a message. A long reason is shortened. */
   public static HookDecision discarded(String reason) {
@@ -79,7 +68,8 @@ public record HookDecision(
         Optional.empty(),
         Optional.empty(),
         Optional.of(StoredTexts.shortened(reason, REASON_CHARS_MAX)),
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   /** Returns this decision with a further note, unless it has the maximum. */

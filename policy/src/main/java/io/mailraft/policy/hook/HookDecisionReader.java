@@ -50,7 +50,8 @@ final class HookDecisionReader {
             Optional.empty(),
             Optional.empty(),
             Optional.empty(),
-            priority(json));
+            priority(json),
+            List.of());
     // Any value except null, false and the empty string is an error, for example true.
     JsonNode error = json.path("error");
     boolean hasError = error.isTextual() ? !error.textValue().isEmpty() : !isAbsent(error);

@@ -45,17 +45,4 @@ public record HookMessage(
     recipients = List.copyOf(recipients);
     copies = List.copyOf(copies);
   }
-
-  /** Creates a message without blind copies. */
-  public HookMessage(
-      String id,
-      Client client,
-      String sender,
-      List<RecipientAddress> recipients,
-      int recipientsMax,
-      EditableHeaders headers,
-      Routes routes,
-      HookDecision decision) {
-    this(id, client, sender, recipients, recipientsMax, headers, routes, decision, List.of());
-  }
 }

@@ -118,7 +118,8 @@ public record ScriptTrial(
         Integer.MAX_VALUE,
         headers,
         _ -> "default",
-        HookDecision.NONE);
+        HookDecision.NONE,
+        List.of());
   }
 
   /** Returns the DKIM key that a function has selected. */

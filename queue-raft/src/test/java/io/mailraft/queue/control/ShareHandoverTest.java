@@ -37,6 +37,7 @@ final class ShareHandoverTest {
                   Optional.empty(),
                   parts.length > 1 ? Integer.parseInt(parts[1]) : 1,
                   Optional.empty(),
+                  Optional.empty(),
                   Optional.empty());
             })
             .toList();

@@ -48,18 +48,6 @@ public record MessageQuery(
   /** Upper bound, exclusive, of the times in message ids. */
   public static final long MILLIS_END = (1L << 44) - 1;
 
-  /** Query that matches all messages. */
-  public static final MessageQuery ALL =
-      new MessageQuery(
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          List.of(),
-          Optional.empty(),
-          Optional.empty(),
-          0,
-          MILLIS_END);
-
   public MessageQuery {
     subjectWords = List.copyOf(subjectWords);
   }

@@ -56,6 +56,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** Timelines, search and the event stream. */
 @InTier(Tier.CLUSTER)
 class MessageHistoryTest {
+  private static final MessageQuery ALL =
+      new MessageQuery(
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          List.of(),
+          Optional.empty(),
+          Optional.empty(),
+          0,
+          MessageQuery.MILLIS_END);
+
   private static final ReplyCategory NONE = ReplyCategory.REPLY_CATEGORY_UNSPECIFIED;
   private static final Duration SHORT = Duration.ofMillis(20);
 
@@ -344,7 +355,7 @@ class MessageHistoryTest {
       every.sort((a, b) -> b.compareTo(a));
 
       for (int limit : new int[] {1, 5, 1000}) {
-        assertThat(all(history, MessageQuery.ALL, limit)).isEqualTo(every);
+        assertThat(all(history, ALL, limit)).isEqualTo(every);
         assertThat(all(history, to("user1@d1.example"), limit)).isEqualTo(every);
         assertThat(all(history, to("USER3@d0.example"), limit)).isEqualTo(news);
         assertThat(all(history, to("@d0.example"), limit)).isEqualTo(news);

@@ -18,10 +18,6 @@ import java.util.stream.Stream;
  */
 public record OwnerChange(
     Optional<List<String>> all, List<String> added, List<String> removed, boolean share) {
-  /** The owners stay. */
-  public static final OwnerChange NONE =
-      new OwnerChange(Optional.empty(), List.of(), List.of(), false);
-
   private static final int OWNERS_MAX = 100;
 
   /** Returns the change that adds some owners. */

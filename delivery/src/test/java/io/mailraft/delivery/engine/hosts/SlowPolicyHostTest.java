@@ -6,8 +6,8 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.SecretReader;
 import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.tls.EmptyPolicyStore;
 import io.mailraft.delivery.tls.PolicyHost;
-import io.mailraft.delivery.tls.StsPolicyStore;
 import io.mailraft.demo.FakeDnsServer;
 import io.mailraft.demo.SmtpSink;
 import io.mailraft.demo.TestAuthority;
@@ -29,7 +29,7 @@ final class SlowPolicyHostTest {
                 .tls(
                     new TlsSettings(
                         authority.trust(),
-                        StsPolicyStore.EMPTY,
+                        new EmptyPolicyStore(),
                         policies.port(),
                         SecretReader.NONE))
                 .start()) {

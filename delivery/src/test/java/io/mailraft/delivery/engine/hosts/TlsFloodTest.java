@@ -7,7 +7,7 @@ import io.mailraft.delivery.Outcome;
 import io.mailraft.delivery.SecretReader;
 import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Rig;
-import io.mailraft.delivery.tls.StsPolicyStore;
+import io.mailraft.delivery.tls.EmptyPolicyStore;
 import io.mailraft.demo.FakeDnsServer;
 import io.mailraft.demo.SmtpSink;
 import io.mailraft.demo.TestAuthority;
@@ -54,7 +54,10 @@ final class TlsFloodTest {
     return Rig.byMx(port, dns.port())
         .tls(
             new TlsSettings(
-                authority.trust(), StsPolicyStore.EMPTY, hostile.getLocalPort(), SecretReader.NONE))
+                authority.trust(),
+                new EmptyPolicyStore(),
+                hostile.getLocalPort(),
+                SecretReader.NONE))
         .start();
   }
 

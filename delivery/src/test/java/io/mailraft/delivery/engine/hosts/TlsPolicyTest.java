@@ -12,8 +12,8 @@ import io.mailraft.delivery.TlsSettings;
 import io.mailraft.delivery.engine.rig.Claims;
 import io.mailraft.delivery.engine.rig.CountingTrust;
 import io.mailraft.delivery.engine.rig.Rig;
+import io.mailraft.delivery.tls.EmptyPolicyStore;
 import io.mailraft.delivery.tls.PolicyHost;
-import io.mailraft.delivery.tls.StsPolicyStore;
 import io.mailraft.demo.FakeDnsServer;
 import io.mailraft.demo.SessionStage;
 import io.mailraft.demo.SinkAction;
@@ -74,7 +74,7 @@ final class TlsPolicyTest {
     return Rig.byMx(sink.port(), dns.port())
         .tls(
             new TlsSettings(
-                authority.trust(), StsPolicyStore.EMPTY, policies.port(), SecretReader.NONE));
+                authority.trust(), new EmptyPolicyStore(), policies.port(), SecretReader.NONE));
   }
 
   private static ZoneSecurity level(TlsLevel level) {
@@ -314,7 +314,7 @@ final class TlsPolicyTest {
   @Test
   void sessions_are_resumed_but_never_under_another_policy() throws Exception {
     CountingTrust trust = new CountingTrust(authority.trust());
-    TlsSettings tls = new TlsSettings(trust, StsPolicyStore.EMPTY, 443, SecretReader.NONE);
+    TlsSettings tls = new TlsSettings(trust, new EmptyPolicyStore(), 443, SecretReader.NONE);
     ZoneSecurity unverified = level(TlsLevel.REQUIRE);
     ZoneSecurity verified =
         new ZoneSecurity(
@@ -349,7 +349,7 @@ final class TlsPolicyTest {
         TlsSettings tls =
             new TlsSettings(
                 authority.trust(),
-                StsPolicyStore.EMPTY,
+                new EmptyPolicyStore(),
                 443,
                 name ->
                     CompletableFuture.completedFuture(

@@ -33,13 +33,14 @@ import io.mailraft.delivery.ReturnPaths;
 import io.mailraft.delivery.SecretReader;
 import io.mailraft.delivery.SendPermits;
 import io.mailraft.delivery.TlsSettings;
+import io.mailraft.delivery.UnlimitedPermits;
 import io.mailraft.delivery.ZoneAssignment;
 import io.mailraft.delivery.engine.DeliveryEngine;
 import io.mailraft.delivery.engine.QueueConnection;
 import io.mailraft.delivery.reach.OtherNodes;
 import io.mailraft.delivery.reply.RefusalListener;
 import io.mailraft.delivery.reply.RuleClassifier;
-import io.mailraft.delivery.tls.StsPolicyStore;
+import io.mailraft.delivery.tls.EmptyPolicyStore;
 import io.mailraft.runtime.tls.Authorities;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -140,7 +141,8 @@ public final class Rig implements AutoCloseable {
             plan.elsewhere(),
             new ReceiverResolver(plan.config(), ReceiverTable.NONE, ReceiverTable.NONE, actions),
             plan.shares(),
-            plan.blocklistPause()));
+            plan.blocklistPause(),
+            Map.of()));
   }
 
   private final class Journal implements OutcomeSink {
@@ -176,7 +178,8 @@ public final class Rig implements AutoCloseable {
         List.of(),
         receivers(zone, ReceiverTable.NONE),
         (counter, limit) -> limit,
-        Duration.ofHours(6));
+        Duration.ofHours(6),
+        Map.of());
   }
 
   /** Builder of a rig. Each method changes this setup. */
@@ -194,7 +197,7 @@ public final class Rig implements AutoCloseable {
     private Optional<MessageContentReader> contents = Optional.empty();
     private ContentConverter converter = ContentConverter.NONE;
     private Optional<Feeder> feeder = Optional.empty();
-    private SendPermits permits = SendPermits.NONE;
+    private SendPermits permits = new UnlimitedPermits();
     private ReceiverTable throttles = ReceiverTable.NONE;
     private ZoneAssignment.Shares shares = (counter, limit) -> limit;
     private ReturnPaths returnPaths = ReturnPaths.ORIGINAL;
@@ -309,7 +312,8 @@ public final class Rig implements AutoCloseable {
           List.of(),
           receivers(zone, throttles),
           shares,
-          blocklistPause);
+          blocklistPause,
+          Map.of());
     }
 
     public Setup timeout(Duration duration) {
@@ -401,7 +405,7 @@ public final class Rig implements AutoCloseable {
   public static TlsSettings noAuthorities() {
     try {
       return new TlsSettings(
-          Authorities.load(Optional.empty()), StsPolicyStore.EMPTY, 443, SecretReader.NONE);
+          Authorities.load(Optional.empty()), new EmptyPolicyStore(), 443, SecretReader.NONE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -429,7 +433,7 @@ public final class Rig implements AutoCloseable {
 
   /** Returns the settings for receivers of a document that has only throttles. */
   public static ReceiverResolver receivers(ZoneConfig zone, ReceiverTable throttles) {
-    return new ReceiverResolver(zone, throttles);
+    return new ReceiverResolver(zone, throttles, ReceiverTable.NONE, ReceiverActions.NONE);
   }
 
   public static ReceiverTable throttles(Throttle... entries) {
@@ -474,6 +478,7 @@ public final class Rig implements AutoCloseable {
         address,
         Optional.of("s" + address.replaceAll("[.:]", "-") + ".example"),
         star < 0 ? 1 : Integer.parseInt(text.substring(star + 1)),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }

@@ -2,7 +2,7 @@ package io.mailraft.delivery.schedule.limit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mailraft.delivery.SendPermits;
+import io.mailraft.delivery.UnlimitedPermits;
 import io.mailraft.delivery.schedule.simulation.SimulatedTimers;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -10,12 +10,13 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class CounterTurnsTest {
-  private final CounterTurns turns = new CounterTurns(SendPermits.NONE);
+  private final CounterTurns turns = new CounterTurns(new UnlimitedPermits());
 
   private SendPermitQueue.Entry waitingSite(String... counters) {
     SendPermitQueue.Entry site =
         new SendPermitQueue.Entry(
-            new SendPermitQueue(List.of(counters), SendPermits.NONE, turns, new SimulatedTimers()),
+            new SendPermitQueue(
+                List.of(counters), new UnlimitedPermits(), turns, new SimulatedTimers()),
             () -> {});
     turns.join(site, List.of());
     return site;

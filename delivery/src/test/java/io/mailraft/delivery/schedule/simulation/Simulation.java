@@ -114,7 +114,8 @@ final class Simulation implements Connector {
           List.of(),
           Rig.receivers(zone, Rig.throttles(throttles.toArray(Throttle[]::new))),
           (_, limit) -> limit,
-          Duration.ofHours(6));
+          Duration.ofHours(6),
+          Map.of());
     }
   }
 
