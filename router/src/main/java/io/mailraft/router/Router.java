@@ -1,5 +1,6 @@
 package io.mailraft.router;
 
+import io.mailraft.config.problem.ConfigProblems;
 import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.router.SkippedZone.Reason;
 import io.mailraft.runtime.text.AsciiCase;
@@ -115,28 +116,21 @@ public final class Router {
     String name = AsciiCase.lower(value.get().strip());
     if (!submission.trusted()) {
       skipped.add(
-          new SkippedZone(printable(value.get()), RoutingRule.SENDING_ZONE, Reason.NOT_TRUSTED));
+          new SkippedZone(
+              ConfigProblems.printable(value.get(), SHOWN_CHARS_MAX),
+              RoutingRule.SENDING_ZONE,
+              Reason.NOT_TRUSTED));
     } else if (!zones.contains(name) || !submission.open().test(name)) {
       // The timeline must not reveal the zones of other accounts.
       skipped.add(
-          new SkippedZone(printable(value.get()), RoutingRule.SENDING_ZONE, Reason.UNKNOWN));
+          new SkippedZone(
+              ConfigProblems.printable(value.get(), SHOWN_CHARS_MAX),
+              RoutingRule.SENDING_ZONE,
+              Reason.UNKNOWN));
     } else {
       return Optional.of(name);
     }
     return Optional.empty();
-  }
-
-  /** Returns client text shortened and without characters that could control a terminal. */
-  private static String printable(String text) {
-    StringBuilder safe = new StringBuilder();
-    for (int i = 0; i < text.length(); i++) {
-      if (i == SHOWN_CHARS_MAX) {
-        return safe.append("...").toString();
-      }
-      char c = text.charAt(i);
-      safe.append(Character.isISOControl(c) || Character.isSurrogate(c) ? '?' : c);
-    }
-    return safe.toString();
   }
 
   /** Rules of the zones for one message. */

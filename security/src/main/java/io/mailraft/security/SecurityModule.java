@@ -3,7 +3,6 @@ package io.mailraft.security;
 import io.mailraft.config.MailraftConfig;
 import io.mailraft.delivery.Claim;
 import io.mailraft.queue.ClusterMembership;
-import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.runtime.health.HealthChecks;
 import io.mailraft.runtime.task.PeriodicTasks;
 import io.mailraft.security.acme.AcmeFollower;
@@ -25,7 +24,6 @@ import io.mailraft.security.secrets.SecretsKeyAgreement;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.function.Predicate;
 
 /** Creates and starts the parts of a node for secrets, DKIM keys and the admission of nodes. */
@@ -57,7 +55,7 @@ public final class SecurityModule {
             secretsKey,
             config.node().secretsKeyFile().isPresent(),
             queue.entries(),
-            this::liveNodes);
+            () -> queue.cluster().liveNames());
     this.secrets = new SecretStore(secretsKey, agreement, queue.entries());
     DomainStore store = new DomainStore(queue.entries());
     this.domains =
@@ -67,13 +65,6 @@ public final class SecurityModule {
     this.feedbackIds = new FeedbackIds(queue::settings, secrets);
     this.acme = new AcmeFollower(config, queue, secrets);
     this.joins = new NodeJoins(config, queue, secretsKey, agreement);
-  }
-
-  private List<String> liveNodes() {
-    return queue.cluster().nodes().values().stream()
-        .filter(NodeRecord::live)
-        .map(NodeRecord::name)
-        .toList();
   }
 
   /**

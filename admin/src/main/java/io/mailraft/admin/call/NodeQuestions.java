@@ -6,7 +6,6 @@ import io.mailraft.api.link.NodeQuestion;
 import io.mailraft.api.link.SitesAnswer;
 import io.mailraft.api.link.SitesQuestion;
 import io.mailraft.queue.QueueStatus;
-import io.mailraft.queue.control.NodeRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -54,19 +53,12 @@ public final class NodeQuestions {
   public Answers sites(String zone, Duration timeout) {
     NodeQuestion question =
         NodeQuestion.newBuilder().setSites(SitesQuestion.newBuilder().setZone(zone)).build();
-    return ask(Maps.toMap(liveNodes(), _ -> question), timeout);
-  }
-
-  private List<String> liveNodes() {
-    return queue.cluster().nodes().values().stream()
-        .filter(NodeRecord::live)
-        .map(NodeRecord::name)
-        .toList();
+    return ask(Maps.toMap(queue.cluster().liveNames(), _ -> question), timeout);
   }
 
   /** Asks all live nodes, and waits for the answers. */
   public Answers ask(NodeQuestion question) {
-    return ask(liveNodes(), question);
+    return ask(queue.cluster().liveNames(), question);
   }
 
   /** Asks some nodes, and waits for the answers. */

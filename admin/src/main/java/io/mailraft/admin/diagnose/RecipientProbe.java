@@ -133,41 +133,27 @@ public final class RecipientProbe {
       return new Result(Decision.NOT_ATTEMPTED, zone, mx, reason, "", "", Optional.empty());
     }
     return switch (outcome.get()) {
-      case Outcome.Delivered(var _, String reply, String source, String host, var details, var _) ->
-          new Result(Decision.ACCEPTED, zone, mx, reply, source, host, details);
-      case Outcome.Deferred(
-              var _,
-              String reply,
-              String source,
-              String host,
-              var _,
-              var details,
-              var _,
-              var _,
-              var _) ->
-          new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
-      case Outcome.Expired(
-              var _,
-              String reply,
-              String source,
-              String host,
-              var details,
-              var _,
-              var _) ->
-          new Result(Decision.DEFERRED, zone, mx, reply, source, host, details);
-      case Outcome.Bounced(
-              var _,
-              String reply,
-              String source,
-              String host,
-              var details,
-              var _,
-              var _,
-              var _) ->
-          new Result(Decision.REFUSED, zone, mx, reply, source, host, details);
+      case Outcome.Delivered delivered ->
+          attempted(Decision.ACCEPTED, zone, mx, delivered, delivered.source(), delivered.host());
+      case Outcome.Deferred deferred ->
+          attempted(Decision.DEFERRED, zone, mx, deferred, deferred.source(), deferred.host());
+      case Outcome.Expired expired ->
+          attempted(Decision.DEFERRED, zone, mx, expired, expired.source(), expired.host());
+      case Outcome.Bounced bounced ->
+          attempted(Decision.REFUSED, zone, mx, bounced, bounced.source(), bounced.host());
       case Outcome.Returned _, Outcome.Suppressed _ ->
           new Result(
               Decision.NOT_ATTEMPTED, zone, mx, outcome.get().reply(), "", "", Optional.empty());
     };
+  }
+
+  private static Result attempted(
+      Decision decision,
+      String zone,
+      List<String> mx,
+      Outcome outcome,
+      String source,
+      String host) {
+    return new Result(decision, zone, mx, outcome.reply(), source, host, outcome.details());
   }
 }

@@ -188,8 +188,8 @@ public final class ConfigProblems {
     return printable(text, QUOTED_CHARS_MAX);
   }
 
-  /** Returns the text without characters that could control a terminal. */
-  private static String printable(String text, int charsMax) {
+  /** Returns the text shortened, and without characters that could control a terminal. */
+  public static String printable(String text, int charsMax) {
     StringBuilder safe = new StringBuilder();
     for (int i = 0; i < text.length(); i++) {
       if (i == charsMax) {

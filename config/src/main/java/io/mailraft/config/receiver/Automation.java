@@ -26,12 +26,9 @@ public record Automation(List<AutomationRule> rules) {
    * Returns the rule for an outage in a zone; empty if there is none that leads to another zone.
    */
   public Optional<AutomationRule> rule(Outage outage, String zone) {
-    for (AutomationRule rule : rules) {
-      if (rule.when() == outage && !rule.zone().orElseThrow().equals(zone)) {
-        return Optional.of(rule);
-      }
-    }
-    return Optional.empty();
+    return rules.stream()
+        .filter(rule -> rule.when() == outage && !rule.zone().orElseThrow().equals(zone))
+        .findFirst();
   }
 
   /**

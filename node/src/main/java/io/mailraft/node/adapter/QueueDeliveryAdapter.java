@@ -78,54 +78,33 @@ public final class QueueDeliveryAdapter implements MessageContentReader, Outcome
             .setReply(outcome.reply())
             .setReceiver(outcome.receiver());
     switch (outcome) {
-      case Outcome.Delivered(Claim _, String _, String source, String host, var _, var _) ->
-          report.setKind(OutcomeKind.DELIVERED).setSource(source).setHost(host);
-      case Outcome.Deferred(
-              Claim _,
-              String _,
-              String source,
-              String host,
-              Duration delay,
-              var _,
-              var category,
-              var nextZone,
-              var _) ->
+      case Outcome.Delivered delivered ->
+          report
+              .setKind(OutcomeKind.DELIVERED)
+              .setSource(delivered.source())
+              .setHost(delivered.host());
+      case Outcome.Deferred deferred ->
           report
               .setKind(OutcomeKind.DEFERRED)
-              .setCategory(ReplyCategories.stored(category))
-              .setSource(source)
-              .setHost(host)
-              .setNextZone(nextZone.orElse(""))
+              .setCategory(ReplyCategories.stored(deferred.category()))
+              .setSource(deferred.source())
+              .setHost(deferred.host())
+              .setNextZone(deferred.nextZone().orElse(""))
               .setUncountedMillis(claim.uncounted().toMillis())
-              .setDelayMillis(delay.toMillis());
-      case Outcome.Bounced(
-              Claim _,
-              String _,
-              String source,
-              String host,
-              var _,
-              var category,
-              boolean addressUnknown,
-              var _) ->
+              .setDelayMillis(deferred.delay().toMillis());
+      case Outcome.Bounced bounced ->
           report
               .setKind(OutcomeKind.BOUNCED)
-              .setAddressUnknown(addressUnknown)
-              .setCategory(ReplyCategories.stored(category))
-              .setSource(source)
-              .setHost(host);
-      case Outcome.Expired(
-              Claim _,
-              String _,
-              String source,
-              String host,
-              var _,
-              var category,
-              var _) ->
+              .setAddressUnknown(bounced.addressUnknown())
+              .setCategory(ReplyCategories.stored(bounced.category()))
+              .setSource(bounced.source())
+              .setHost(bounced.host());
+      case Outcome.Expired expired ->
           report
               .setKind(OutcomeKind.EXPIRED)
-              .setCategory(ReplyCategories.stored(category))
-              .setSource(source)
-              .setHost(host);
+              .setCategory(ReplyCategories.stored(expired.category()))
+              .setSource(expired.source())
+              .setHost(expired.host());
       case Outcome.Suppressed(Claim _, String _, boolean optedOut) ->
           report.setKind(OutcomeKind.SUPPRESSED).setOptedOut(optedOut);
       case Outcome.Returned(Claim _, String _, Outcome.Reassignment onward) -> {

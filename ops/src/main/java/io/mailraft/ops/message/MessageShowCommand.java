@@ -102,10 +102,7 @@ final class MessageShowCommand extends AdminCommand implements Callable<Integer>
   }
 
   private static String json(ListDeliveriesResponse deliveries, List<Event> events) {
-    List<String> rows = new ArrayList<>();
-    for (SelectedDelivery delivery : deliveries.getDeliveriesList()) {
-      rows.add(ConsoleText.json(delivery));
-    }
+    List<String> rows = deliveries.getDeliveriesList().stream().map(ConsoleText::json).toList();
     return "{\"deliveries\": [%s],\n\"events\": [%s]}"
         .formatted(
             String.join(",\n", rows),

@@ -223,12 +223,7 @@ public final class Assignments {
 
   /** Makes all live nodes the owners of the sources that have a proxy. */
   private void addProxiedSources(ClusterState view, Map<String, ZoneConfig> settings) {
-    List<String> live =
-        view.nodes().values().stream()
-            .filter(NodeRecord::live)
-            .map(NodeRecord::name)
-            .sorted()
-            .toList();
+    List<String> live = view.liveNames().stream().sorted().toList();
     settings.values().stream()
         .flatMap(zone -> zone.pool().sources().stream())
         .filter(source -> source.proxy().isPresent())

@@ -106,6 +106,11 @@ public record ClusterState(
     return Stream.concat(nodes.values().stream(), former.stream());
   }
 
+  /** Returns the names of the nodes with a valid lease. */
+  public List<String> liveNames() {
+    return nodes.values().stream().filter(NodeRecord::live).map(NodeRecord::name).toList();
+  }
+
   /** Returns the node with a name; empty if it never joined. */
   public Optional<NodeRecord> node(String name) {
     return Optional.ofNullable(nodes.get(name));

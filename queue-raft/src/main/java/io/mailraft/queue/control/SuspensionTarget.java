@@ -2,6 +2,7 @@ package io.mailraft.queue.control;
 
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a suspension stops.
@@ -26,12 +27,7 @@ public record SuspensionTarget(Kind kind, String name) implements Comparable<Sus
 
     /** Returns the kind with a name; empty if there is none. */
     public static Optional<Kind> of(String text) {
-      for (Kind kind : values()) {
-        if (kind.text().equals(text)) {
-          return Optional.of(kind);
-        }
-      }
-      return Optional.empty();
+      return Stream.of(values()).filter(kind -> kind.text().equals(text)).findFirst();
     }
   }
 

@@ -3,7 +3,6 @@ package io.mailraft.queue.replica;
 import io.mailraft.api.link.ChangeQuestion;
 import io.mailraft.api.link.NodeAnswer;
 import io.mailraft.api.link.NodeQuestion;
-import io.mailraft.queue.control.NodeRecord;
 import io.mailraft.queue.peer.PeerService;
 import java.time.Duration;
 import java.util.HashMap;
@@ -76,11 +75,7 @@ public final class ChangeBarrier {
    */
   private List<String> awaitedNodes() {
     overdue.values().removeIf(CompletableFuture::isDone);
-    List<String> live =
-        replicas.control().current().nodes().values().stream()
-            .filter(NodeRecord::live)
-            .map(NodeRecord::name)
-            .toList();
+    List<String> live = replicas.control().current().liveNames();
     List<String> timely = live.stream().filter(node -> !overdue.containsKey(node)).toList();
     return 2 * timely.size() < live.size() ? live : timely;
   }

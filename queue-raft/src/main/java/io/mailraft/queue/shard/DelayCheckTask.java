@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import io.mailraft.api.log.DelayCheck;
 import io.mailraft.api.log.DeliveryRef;
@@ -82,10 +83,7 @@ final class DelayCheckTask {
 
   private static Duration interval(Duration delayAfter) {
     Duration part = delayAfter.dividedBy(CHECKS_IN_DELAY);
-    if (part.compareTo(INTERVAL_MIN) < 0) {
-      return INTERVAL_MIN;
-    }
-    return part.compareTo(INTERVAL_MAX) > 0 ? INTERVAL_MAX : part;
+    return Comparators.min(Comparators.max(part, INTERVAL_MIN), INTERVAL_MAX);
   }
 
   /**

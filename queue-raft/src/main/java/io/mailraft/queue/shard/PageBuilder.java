@@ -1,6 +1,7 @@
 package io.mailraft.queue.shard;
 
 import io.mailraft.api.stored.StoredDelivery;
+import io.mailraft.queue.model.ListedDelivery;
 import io.mailraft.queue.model.OwnerFilter;
 import io.mailraft.queue.shard.row.DeliveryId;
 import io.mailraft.replication.store.ReadView;
@@ -27,7 +28,12 @@ public final class PageBuilder {
    * @param delivery the stored row
    * @param claimed whether a node has claimed the delivery
    */
-  public record Row(DeliveryId id, StoredDelivery delivery, boolean claimed) {}
+  public record Row(DeliveryId id, StoredDelivery delivery, boolean claimed) {
+    /** Returns the delivery as lists show it. */
+    public ListedDelivery listed() {
+      return new ListedDelivery(id.message(), id.seq(), delivery, claimed);
+    }
+  }
 
   /**
    * Creates an empty page.

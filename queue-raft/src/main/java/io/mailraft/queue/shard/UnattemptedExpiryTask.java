@@ -1,5 +1,6 @@
 package io.mailraft.queue.shard;
 
+import com.google.common.collect.Comparators;
 import io.mailraft.api.log.ExpireDeliveries;
 import io.mailraft.api.log.ExpiryCheck;
 import io.mailraft.api.log.OverdueDelivery;
@@ -99,10 +100,7 @@ final class UnattemptedExpiryTask {
 
   private static Duration interval(Duration expireAfter) {
     Duration part = expireAfter.dividedBy(CHECKS_IN_LIMIT);
-    if (part.compareTo(INTERVAL_MIN) < 0) {
-      return INTERVAL_MIN;
-    }
-    return part.compareTo(INTERVAL_MAX) > 0 ? INTERVAL_MAX : part;
+    return Comparators.min(Comparators.max(part, INTERVAL_MIN), INTERVAL_MAX);
   }
 
   /** Runs a check if one is due. */

@@ -256,7 +256,7 @@ public final class MessageOperations {
         rows(group, id, from, seq).stream()
             .map(row ->
                 new Changed(
-                    listed(row),
+                    row.listed(),
                     done.contains(row.id().seq())
                         ? Result.DONE
                         : rescheduled(row, sendAt.toEpochMilli())))
@@ -355,7 +355,7 @@ public final class MessageOperations {
     return after.rows().stream()
         .map(row ->
             new Changed(
-                listed(row),
+                row.listed(),
                 result(request, recorded.contains(row.id()), row, after.pendingFor(row))))
         .toList();
   }
@@ -414,10 +414,6 @@ public final class MessageOperations {
               ? Result.HELD
               : delivery.getState() == DeliveryState.QUEUED ? Result.DONE : Result.SCHEDULED;
     };
-  }
-
-  private static ListedDelivery listed(PageBuilder.Row row) {
-    return new ListedDelivery(row.id().message(), row.id().seq(), row.delivery(), row.claimed());
   }
 
   private static DeliveryRef ref(MessageId id, int seq) {

@@ -204,7 +204,7 @@ public final class QueueBrowser {
     }
     return rows(replicas.shards().get(id.shard())).deliveries(id, fromSeq, limit).stream()
         .filter(this::includes)
-        .map(QueueBrowser::listed)
+        .map(PageBuilder.Row::listed)
         .toList();
   }
 
@@ -279,11 +279,7 @@ public final class QueueBrowser {
       next = rest.map(key -> new ListCursor(Optional.of(range), key, page.skip()).format());
       from = ShardReader.first();
     }
-    return new DeliveryPage(page.rows().stream().map(QueueBrowser::listed).toList(), next);
-  }
-
-  private static ListedDelivery listed(PageBuilder.Row row) {
-    return new ListedDelivery(row.id().message(), row.id().seq(), row.delivery(), row.claimed());
+    return new DeliveryPage(page.rows().stream().map(PageBuilder.Row::listed).toList(), next);
   }
 
   /**
