@@ -37,36 +37,18 @@ import org.slf4j.LoggerFactory;
  * Calls of the admin API that suspend and resume delivery, and that end automatic actions. Errors
  * are gRPC statuses.
  */
-final class SuspensionRpcs {
+record SuspensionRpcs(
+    Suspensions suspensions,
+    AutomaticActions actions,
+    SenderActions senderActions,
+    SuspensionTargets targets,
+    Supplier<KnownNames> names,
+    SelectionOperations selectionOperations,
+    InstantSource clock) {
   private static final Logger LOG = LoggerFactory.getLogger(SuspensionRpcs.class);
 
   /** Longest time of a suspension that ends by itself. */
   private static final Duration DURATION_MAX = Duration.ofDays(365);
-
-  private final Suspensions suspensions;
-  private final AutomaticActions actions;
-  private final SenderActions senderActions;
-  private final SuspensionTargets targets;
-  private final Supplier<KnownNames> names;
-  private final SelectionOperations selectionOperations;
-  private final InstantSource clock;
-
-  SuspensionRpcs(
-      Suspensions suspensions,
-      AutomaticActions actions,
-      SenderActions senderActions,
-      SuspensionTargets targets,
-      Supplier<KnownNames> names,
-      SelectionOperations selectionOperations,
-      InstantSource clock) {
-    this.suspensions = suspensions;
-    this.actions = actions;
-    this.senderActions = senderActions;
-    this.targets = targets;
-    this.names = names;
-    this.selectionOperations = selectionOperations;
-    this.clock = clock;
-  }
 
   SuspendResponse suspend(SuspendRequest request) throws QueueException {
     RequestTexts.check(request.getAuthor(), request.getReason());

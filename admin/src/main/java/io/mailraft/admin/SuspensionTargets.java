@@ -23,23 +23,16 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Reader and checks of the targets that operators suspend. Errors are gRPC statuses. */
-final class SuspensionTargets {
+/**
+ * Reader and checks of the targets that operators suspend. Errors are gRPC statuses.
+ *
+ * @param settings returns the current cluster document
+ * @param cluster returns the nodes with their addresses
+ */
+record SuspensionTargets(CurrentSettings settings, Supplier<ClusterState> cluster) {
   private static final String SUBDOMAINS = "*.";
   private static final int ACCOUNT_CHARS_MAX = 128;
   private static final int NAMED_MAX = 20;
-
-  private final CurrentSettings settings;
-  private final Supplier<ClusterState> cluster;
-
-  /**
-   * @param settings returns the current cluster document
-   * @param cluster returns the nodes with their addresses
-   */
-  SuspensionTargets(CurrentSettings settings, Supplier<ClusterState> cluster) {
-    this.settings = settings;
-    this.cluster = cluster;
-  }
 
   /** Returns the target in its canonical form. */
   SuspensionTarget read(Target target) {

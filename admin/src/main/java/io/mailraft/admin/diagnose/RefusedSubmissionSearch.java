@@ -15,14 +15,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Search in the submissions that the nodes have refused. Thread-safe. */
-final class RefusedSubmissionSearch {
+record RefusedSubmissionSearch(QueueStatus queue) {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-
-  private final QueueStatus queue;
-
-  RefusedSubmissionSearch(QueueStatus queue) {
-    this.queue = queue;
-  }
 
   /**
    * Returns the newest refused submissions of all nodes.

@@ -16,24 +16,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Results of deliveries by minute, for the cluster, a zone or a site. */
-final class TrafficRates {
+/**
+ * Results of deliveries by minute, for the cluster, a zone or a site.
+ *
+ * @param clock wall clock, because the results have times of the log
+ */
+record TrafficRates(QueueStatus queue, NodeQuestions nodes, SiteList sites, InstantSource clock) {
   private static final int MINUTES_DEFAULT = 60;
-
-  private final QueueStatus queue;
-  private final NodeQuestions nodes;
-  private final SiteList sites;
-  private final InstantSource clock;
-
-  /**
-   * @param clock wall clock, because the results have times of the log
-   */
-  TrafficRates(QueueStatus queue, NodeQuestions nodes, SiteList sites, InstantSource clock) {
-    this.queue = queue;
-    this.nodes = nodes;
-    this.sites = sites;
-    this.clock = clock;
-  }
 
   /**
    * Returns the minutes until now.

@@ -16,7 +16,8 @@ import java.util.function.UnaryOperator;
  * Converts records into entries. A value that is only informative, such as the time of a bounce, is
  * shortened or left out, and never makes a record invalid.
  */
-final class RowEntries {
+record RowEntries(
+    Suppression defaults, ToLongFunction<String> millis, UnaryOperator<String> listOfTag) {
   private static final String BOUNCE = "recipient_unknown";
   private static final String COMPLAINT = "complaint";
   private static final String UNSUBSCRIBED = "unsubscribed";
@@ -36,16 +37,6 @@ final class RowEntries {
           Set.of(Column.ADDRESS, Column.TAGS, Column.CREATED), UNSUBSCRIBED,
           Set.of(Column.EMAIL, Column.IP, Column.CREATED), COMPLAINT,
           Set.of(Column.EMAIL, Column.CREATED), UNSUBSCRIBED);
-
-  private final Suppression defaults;
-  private final ToLongFunction<String> millis;
-  private final UnaryOperator<String> listOfTag;
-
-  RowEntries(Suppression defaults, ToLongFunction<String> millis, UnaryOperator<String> listOfTag) {
-    this.defaults = defaults;
-    this.millis = millis;
-    this.listOfTag = listOfTag;
-  }
 
   /** Returns our reason for a word of another service. */
   static Optional<String> knownReason(String text) {

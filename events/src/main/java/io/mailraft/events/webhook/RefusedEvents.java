@@ -17,7 +17,7 @@ import java.util.Optional;
  * Replicated lists of the events that were set aside, by the name of the endpoint that refuses
  * them. Thread-safe.
  */
-final class RefusedEvents {
+record RefusedEvents(KeyValueStore entries, InstantSource clock) {
   static final Namespace<StoredRefusedEvents> NAMESPACE =
       Namespace.of("webhook-refused", StoredRefusedEvents.parser(), EntryBackup.BACKUP_OMITTED);
 
@@ -29,14 +29,6 @@ final class RefusedEvents {
 
   private static final Duration KEPT = Duration.ofDays(7);
   private static final int TEXT_CHARS_MAX = 320;
-
-  private final KeyValueStore entries;
-  private final InstantSource clock;
-
-  RefusedEvents(KeyValueStore entries, InstantSource clock) {
-    this.entries = entries;
-    this.clock = clock;
-  }
 
   /** Returns the events of an endpoint, oldest first. */
   List<StoredRefusedEvent> list(String name) {

@@ -32,22 +32,13 @@ import java.util.OptionalLong;
  * Formats of requests: Standard Webhooks, the form that ZoneMTA sends for each bounce, the events
  * of Resend, Mailgun and Amazon SES, and listmonk's bounces.
  */
-final class RequestFormat {
+record RequestFormat(EventJson events, MessageHistory history) {
   private static final String ID_PREFIX = "msg_";
   private static final int ID_BYTES = 16;
   private static final int SEQ_DIGITS = 3;
 
   /** Recipients in the event of a whole message. Resend accepts no more. */
   private static final int RECIPIENTS_MAX = 150;
-
-  private final EventJson events;
-
-  private final MessageHistory history;
-
-  RequestFormat(EventJson events, MessageHistory history) {
-    this.history = history;
-    this.events = events;
-  }
 
   /**
    * Encoded event of a batch.

@@ -14,22 +14,14 @@ import io.mailraft.queue.submit.Upload;
 import java.util.List;
 import java.util.Optional;
 
-/** Entry point to the queue for one notification. Its record also closes the notification. */
-final class NotificationUploads implements MessageSubmission {
-  private final Notifications notifications;
-  private final OpenNotification notification;
-  private final Optional<String> unsigned;
-
-  /**
-   * @param unsigned why the notification must not be signed; empty if it may be
-   */
-  NotificationUploads(
-      Notifications notifications, OpenNotification notification, Optional<String> unsigned) {
-    this.unsigned = unsigned;
-    this.notifications = notifications;
-    this.notification = notification;
-  }
-
+/**
+ * Entry point to the queue for one notification. Its record also closes the notification.
+ *
+ * @param unsigned why the notification must not be signed; empty if it may be
+ */
+record NotificationUploads(
+    Notifications notifications, OpenNotification notification, Optional<String> unsigned)
+    implements MessageSubmission {
   @Override
   public Upload begin(Optional<RequestKey> key) throws QueueException {
     return new ForwardingUpload(notifications.begin(notification)) {

@@ -17,8 +17,12 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** Reader of the parts of a message: attachments, alternatives, and texts that are objects. */
-final class PartReader {
+/**
+ * Reader of the parts of a message: attachments, alternatives, and texts that are objects.
+ *
+ * @param standardNames returns Nodemailer's name of a field
+ */
+record PartReader(JsonReader reader, UnaryOperator<String> standardNames) {
   private static final String CALENDAR = "BEGIN:VCALENDAR";
   static final int PARTS_MAX = 1_000;
   static final int TYPE_CHARS_MAX = 500;
@@ -39,17 +43,6 @@ final class PartReader {
           "cid",
           "headers",
           "raw");
-
-  private final JsonReader reader;
-  private final UnaryOperator<String> standardNames;
-
-  /**
-   * @param standardNames returns Nodemailer's name of a field
-   */
-  PartReader(JsonReader reader, UnaryOperator<String> standardNames) {
-    this.reader = reader;
-    this.standardNames = standardNames;
-  }
 
   /**
    * Reads a part that is a string or an object with {@code content}. Returns empty if it is

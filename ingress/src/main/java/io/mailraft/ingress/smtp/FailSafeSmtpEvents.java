@@ -7,14 +7,8 @@ import org.slf4j.LoggerFactory;
  * Decorator that logs exceptions of an event listener. A failure of a metric must not affect the
  * reply to a client.
  */
-final class FailSafeSmtpEvents implements SmtpEvents {
+record FailSafeSmtpEvents(SmtpEvents listener) implements SmtpEvents {
   private static final Logger LOG = LoggerFactory.getLogger(FailSafeSmtpEvents.class);
-
-  private final SmtpEvents listener;
-
-  FailSafeSmtpEvents(SmtpEvents listener) {
-    this.listener = listener;
-  }
 
   @Override
   public void sessionOpened() {

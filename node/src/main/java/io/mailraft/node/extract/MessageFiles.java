@@ -29,28 +29,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Writer of messages as files. The envelope is written last, so its message is complete. */
-final class MessageFiles {
+record MessageFiles(
+    Path directory,
+    OfflineDelivery delivery,
+    MessageContentReader contents,
+    ReceivedHeader received,
+    Summary summary) {
   private static final String AS_STORED =
       Summary.UNSIGNED + "the file has the content as it was stored";
-
-  private final Path directory;
-  private final OfflineDelivery delivery;
-  private final MessageContentReader contents;
-  private final ReceivedHeader received;
-  private final Summary summary;
-
-  MessageFiles(
-      Path directory,
-      OfflineDelivery delivery,
-      MessageContentReader contents,
-      ReceivedHeader received,
-      Summary summary) {
-    this.directory = directory;
-    this.delivery = delivery;
-    this.contents = contents;
-    this.received = received;
-    this.summary = summary;
-  }
 
   /** Writes a pair of files for each form in which recipients get a message. */
   void write(StoreMessage message) throws IOException {

@@ -10,18 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /** Import of timeouts, retries and limits. */
-final class PostfixDelivery {
+record PostfixDelivery(PostfixSettings postfix, ImportedSettings result) {
   private static final long HOUR = 3_600;
   private static final long DAY = 86_400;
   private static final long MONTH = 30 * DAY;
-
-  private final PostfixSettings postfix;
-  private final ImportedSettings result;
-
-  PostfixDelivery(PostfixSettings postfix, ImportedSettings result) {
-    this.postfix = postfix;
-    this.result = result;
-  }
 
   void run() {
     String helo = postfix.get("smtp_helo_name").text();

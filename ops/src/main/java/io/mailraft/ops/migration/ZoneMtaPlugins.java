@@ -7,16 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Import of the plugins of ZoneMTA that are parts of Mailraft. */
-final class ZoneMtaPlugins {
+record ZoneMtaPlugins(ZoneMtaKeys keys, ImportedSettings result) {
   static final String HTTP_AUTH = "core/http-auth";
-
-  private final ZoneMtaKeys keys;
-  private final ImportedSettings result;
-
-  ZoneMtaPlugins(ZoneMtaKeys keys, ImportedSettings result) {
-    this.keys = keys;
-    this.result = result;
-  }
 
   void run() {
     for (String name : keys.names("plugins")) {

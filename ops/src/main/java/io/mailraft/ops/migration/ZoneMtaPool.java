@@ -6,19 +6,11 @@ import java.util.Map;
 import java.util.Set;
 
 /** Import of the address pools of ZoneMTA. */
-final class ZoneMtaPool {
+record ZoneMtaPool(ZoneMtaKeys keys, ImportedSettings result) {
   private static final Set<String> ANY = Set.of("0.0.0.0", "::");
 
   /** Weight of a source without {@code ratio}. */
   private static final int WEIGHT = 100;
-
-  private final ZoneMtaKeys keys;
-  private final ImportedSettings result;
-
-  ZoneMtaPool(ZoneMtaKeys keys, ImportedSettings result) {
-    this.keys = keys;
-    this.result = result;
-  }
 
   /** Converts the pool of a zone: the name of a pool, or a list of addresses. */
   void pool(String path, String zone) {

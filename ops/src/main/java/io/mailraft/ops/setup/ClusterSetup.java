@@ -46,18 +46,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** The changes of the setup that the cluster stores. Each of them can be repeated. */
-final class ClusterSetup {
+record ClusterSetup(AdminCommand command) {
   private static final String DOCUMENT = "cluster document";
   private static final String REASON = "mailraft setup";
   private static final String ALL_ACCOUNTS = "*";
   private static final String DEFAULT_ACCOUNT = "app";
   private static final List<String> POOL = List.of("zones", "default", "pool");
-
-  private final AdminCommand command;
-
-  ClusterSetup(AdminCommand command) {
-    this.command = command;
-  }
 
   private GetDocumentResponse document() throws AdminException {
     return command.rpc(

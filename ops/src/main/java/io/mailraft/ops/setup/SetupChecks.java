@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Checks of the setup in addition to those of the domain: the certificate, and the way out. */
-final class SetupChecks {
+record SetupChecks(AdminCommand command, String hostname) {
   static final String PASS = "pass";
   static final String WARN = "warn";
   static final String FAIL = "fail";
@@ -27,14 +27,6 @@ final class SetupChecks {
 
   private static final String WAY_OUT = "way out";
   private static final Duration ORDER_MAX = Duration.ofMinutes(3);
-
-  private final AdminCommand command;
-  private final String hostname;
-
-  SetupChecks(AdminCommand command, String hostname) {
-    this.command = command;
-    this.hostname = hostname;
-  }
 
   static CheckFinding finding(String status, String topic, String text, String remedy) {
     return CheckFinding.newBuilder()

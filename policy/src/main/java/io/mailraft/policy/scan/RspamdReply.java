@@ -10,15 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** Reader of the JSON replies of rspamd. */
-final class RspamdReply {
+record RspamdReply(MessageEdits edits) {
   private static final int TEXT_CHARS_MAX = 400;
   private static final String SPAM_HEADER = "X-Spam";
-
-  private final MessageEdits edits;
-
-  RspamdReply(MessageEdits edits) {
-    this.edits = edits;
-  }
 
   /**
    * Reads a reply.

@@ -12,15 +12,7 @@ import org.mozilla.javascript.Scriptable;
 import org.mozilla.javascript.ScriptableObject;
 
 /** JavaScript objects for the arguments of events. */
-final class ScriptObjects {
-  private final Context context;
-  private final Scriptable scope;
-
-  ScriptObjects(Context context, Scriptable scope) {
-    this.context = context;
-    this.scope = scope;
-  }
-
+record ScriptObjects(Context context, Scriptable scope) {
   Scriptable client(Client client) {
     Scriptable object = context.newObject(scope);
     object.put("listener", object, client.listener());

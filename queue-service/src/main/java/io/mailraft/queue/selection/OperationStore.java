@@ -12,15 +12,9 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /** Replicated operations on selections, by id (I10). Thread-safe. */
-final class OperationStore {
+record OperationStore(KeyValueStore entries) {
   static final Namespace<StoredOperation> NAMESPACE =
       Namespace.of("queue-operations", StoredOperation.parser(), EntryBackup.BACKUP_OMITTED);
-
-  private final KeyValueStore entries;
-
-  OperationStore(KeyValueStore entries) {
-    this.entries = entries;
-  }
 
   Optional<StoredOperation> find(String id) {
     return entries.value(NAMESPACE, id);

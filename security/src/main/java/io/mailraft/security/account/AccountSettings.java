@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The values of accounts and API keys that a request can set: their checks and canonical forms. */
-final class AccountSettings {
+record AccountSettings(InstantSource clock) {
   /** Fields of an account that a request can set. */
   static final List<FieldDescriptor> FIELDS =
       Stream.of(
@@ -62,12 +62,6 @@ final class AccountSettings {
   private static final int LIST_MAX = AccountLimits.LIST_MAX;
   private static final int NAME_CHARS_MAX = 100;
   private static final int VERSION_CHARS = 16;
-
-  private final InstantSource clock;
-
-  AccountSettings(InstantSource clock) {
-    this.clock = clock;
-  }
 
   private static AccountException invalid(String problem) {
     return new AccountException(Reason.INVALID, problem);

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adds failures to the state, each with the time of its next attempt. */
-final class AcmeFailures {
+record AcmeFailures(CertificateNeeds needs) {
   private static final Logger LOG = LoggerFactory.getLogger(AcmeFailures.class);
   private static final Duration RETRY_AFTER_MAX = Duration.ofDays(2);
 
@@ -23,12 +23,6 @@ final class AcmeFailures {
 
   private static final int ERROR_CHARS_MAX = 1000;
   private static final int NAME_ERROR_BYTES_MAX = 600;
-
-  private final CertificateNeeds needs;
-
-  AcmeFailures(CertificateNeeds needs) {
-    this.needs = needs;
-  }
 
   /** Removes the order, and the failure of the whole attempt. */
   static StoredAcmeState.Builder withoutFailure(StoredAcmeState.Builder state) {

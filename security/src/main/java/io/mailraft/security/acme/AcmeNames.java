@@ -25,7 +25,7 @@ import java.util.Set;
  * Names and authority of the cluster's certificate. Each node stores the names of its listeners, so
  * they stay while the node is down, whatever the cluster document says. Thread-safe.
  */
-final class AcmeNames {
+record AcmeNames(MailraftConfig config, ClusterMembership cluster, AcmeStore store) {
   /** Keeps the refusals of all names within one entry of the key-value store. */
   private static final int NAMES_MAX = 200;
 
@@ -36,16 +36,6 @@ final class AcmeNames {
   private static final String ALL_STORED = "*";
 
   private static final ListenerCertificate ACME = new ListenerCertificate.Acme();
-
-  private final MailraftConfig config;
-  private final ClusterMembership cluster;
-  private final AcmeStore store;
-
-  AcmeNames(MailraftConfig config, ClusterMembership cluster, AcmeStore store) {
-    this.config = config;
-    this.cluster = cluster;
-    this.store = store;
-  }
 
   /**
    * Returns whether the cluster can have a node that knows only the names of the document.

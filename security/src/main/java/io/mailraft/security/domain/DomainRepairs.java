@@ -15,19 +15,11 @@ import org.slf4j.LoggerFactory;
  * Completes stored domains. A domain that has never had a DKIM key gets one. Of several rows for
  * one name, which a restore by an earlier release can leave, only one stays. Thread-safe.
  */
-final class DomainRepairs {
+record DomainRepairs(DomainStore store, DkimKeys keys) {
   private static final Logger LOG = LoggerFactory.getLogger(DomainRepairs.class);
 
   /** Keys of one round, so that the lookups of records are not delayed. */
   private static final int KEYS_MAX = 10;
-
-  private final DomainStore store;
-  private final DkimKeys keys;
-
-  DomainRepairs(DomainStore store, DkimKeys keys) {
-    this.store = store;
-    this.keys = keys;
-  }
 
   /** Repairs those of some domains that need it. What is left needs another call. */
   void repair(List<Domain> domains) throws QueueException {

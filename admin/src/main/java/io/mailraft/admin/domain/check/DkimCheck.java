@@ -17,15 +17,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Check that the DKIM records of a domain match its keys, and verify their signatures. */
-final class DkimCheck {
+record DkimCheck(DnsLookups dns) {
   private static final String TOPIC = "DKIM";
   private static final String INFIX = "._domainkey.";
-
-  private final DnsLookups dns;
-
-  DkimCheck(DnsLookups dns) {
-    this.dns = dns;
-  }
 
   /**
    * Findings for a domain.

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /**
  * Check of the DMARC record of a domain (RFC 9989), and of the alignment of SPF and DKIM with it.
  */
-final class DmarcCheck {
+record DmarcCheck(DnsLookups dns) {
   private static final String TOPIC = "DMARC";
 
   /** Record that meets the requirements of receivers, and refuses no mail. */
@@ -33,12 +33,6 @@ final class DmarcCheck {
   private static final int PARENT_LABELS_MAX = 7;
 
   private static final List<String> POLICIES = List.of("none", "quarantine", "reject");
-
-  private final DnsLookups dns;
-
-  DmarcCheck(DnsLookups dns) {
-    this.dns = dns;
-  }
 
   /** Record and the domain that publishes it: the domain itself or one above it. */
   private record Found(String domain, String text, Map<String, String> tags) {}

@@ -9,15 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** Check that a sender domain can receive bounces and replies. */
-final class MxCheck {
+record MxCheck(DnsLookups dns) {
   private static final String TOPIC = "MX";
   private static final String REJECTED = "Many receivers reject senders that cannot get a reply.";
-
-  private final DnsLookups dns;
-
-  MxCheck(DnsLookups dns) {
-    this.dns = dns;
-  }
 
   /**
    * @param isEnvelope whether envelope senders have the domain; otherwise, only replies depend on

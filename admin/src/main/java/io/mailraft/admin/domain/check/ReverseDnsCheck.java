@@ -12,15 +12,9 @@ import java.util.List;
  * Check of the reverse DNS of this cluster's source addresses: each address has a name that
  * resolves to the address (RFC 1912 2.1), and so does the HELO name.
  */
-final class ReverseDnsCheck {
+record ReverseDnsCheck(DnsLookups dns) {
   private static final String REVERSE = "reverse DNS";
   private static final String HELO = "HELO name";
-
-  private final DnsLookups dns;
-
-  ReverseDnsCheck(DnsLookups dns) {
-    this.dns = dns;
-  }
 
   List<Finding> check(SenderSource source) {
     List<Finding> findings = new ArrayList<>();

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Check of the SPF record of a domain for all of its sources. */
-final class SpfCheck {
+record SpfCheck(DnsLookups dns) {
   private static final String TOPIC = "SPF";
 
   /** Record that treats other senders of the domain as if there were no record (RFC 7208 8.2). */
@@ -37,12 +37,6 @@ final class SpfCheck {
 
   /** Address that the records of real domains do not allow (RFC 5737), to evaluate all terms. */
   private static final InetAddress UNLISTED = InetAddress.ofLiteral("203.0.113.255");
-
-  private final DnsLookups dns;
-
-  SpfCheck(DnsLookups dns) {
-    this.dns = dns;
-  }
 
   /**
    * Findings for a domain.

@@ -37,10 +37,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** The calls that send mail: {@code POST /v3/DOMAIN/messages} and {@code messages.mime}. */
-final class MessageEndpoints {
-  private final HttpSubmissionContext context;
-  private final Spool spools;
-
+record MessageEndpoints(HttpSubmissionContext context, Spool spools) {
   /**
    * Request whose form has been read.
    *
@@ -65,11 +62,6 @@ final class MessageEndpoints {
   private interface Submission {
     /** Returns the Message-ID after a majority of nodes has the mail on disk (I1). */
     String submit(Request request) throws IOException, QueueException;
-  }
-
-  MessageEndpoints(HttpSubmissionContext context, Spool spools) {
-    this.context = context;
-    this.spools = spools;
   }
 
   void send(HttpCall exchange, RefusalLog log) throws IOException, QueueException {

@@ -47,7 +47,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The calls for single emails: send, get, list, update and cancel. */
-final class EmailEndpoints {
+record EmailEndpoints(
+    HttpSubmissionContext context, MessageSubmitter submitter, QueueAccess access, Spool spools) {
   private static final int LIST_DEFAULT = 20;
   private static final int LIST_MAX = 100;
 
@@ -58,20 +59,6 @@ final class EmailEndpoints {
   private static final int PAGES_MAX = 50;
 
   private static final int UPDATE_BYTES_MAX = 4 << 10;
-
-  private final HttpSubmissionContext context;
-  private final MessageSubmitter submitter;
-  private final QueueAccess access;
-
-  private final Spool spools;
-
-  EmailEndpoints(
-      HttpSubmissionContext context, MessageSubmitter submitter, QueueAccess access, Spool spools) {
-    this.spools = spools;
-    this.context = context;
-    this.submitter = submitter;
-    this.access = access;
-  }
 
   void send(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     RequestPreconditions.json(exchange, context);

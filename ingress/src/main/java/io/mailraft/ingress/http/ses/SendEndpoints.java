@@ -26,18 +26,8 @@ import java.util.List;
 import java.util.Map;
 
 /** The calls of version 1, which all have one path, and SendEmail of version 2. */
-final class SendEndpoints {
+record SendEndpoints(HttpSubmissionContext context, Spool spools, SesQuota quota) {
   private static final int ACTION_CHARS_MAX = 100;
-
-  private final HttpSubmissionContext context;
-  private final Spool spools;
-  private final SesQuota quota;
-
-  SendEndpoints(HttpSubmissionContext context, Spool spools, SesQuota quota) {
-    this.quota = quota;
-    this.context = context;
-    this.spools = spools;
-  }
 
   /** Serves {@code POST /}. The field {@code Action} names the call. */
   void v1(HttpCall exchange, RefusalLog log) throws IOException, QueueException {

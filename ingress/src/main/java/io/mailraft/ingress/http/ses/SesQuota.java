@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The quotas of an account in the form of SES: {@code GetSendQuota} and {@code GetAccount}. */
-final class SesQuota {
+record SesQuota(SubmissionEndpoints shared, ClusterControl queue) {
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
 
   /** Value of SES for an unlimited number of messages in a day. */
@@ -33,14 +33,6 @@ final class SesQuota {
 
   /** Rate of an account without a limit for minutes or hours. SES has no unlimited rate. */
   private static final long RATE_DEFAULT = 100;
-
-  private final SubmissionEndpoints shared;
-  private final ClusterControl queue;
-
-  SesQuota(SubmissionEndpoints shared, ClusterControl queue) {
-    this.shared = shared;
-    this.queue = queue;
-  }
 
   /** Registers the call of version 2 with a server. */
   void register(ServerBuilder server) {

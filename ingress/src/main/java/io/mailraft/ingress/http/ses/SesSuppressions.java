@@ -26,8 +26,10 @@ import java.util.Set;
 /**
  * Calls of version 2 for the suppression list of the client's account. SES has no entries for
  * single mailing lists, so these calls ignore them.
+ *
+ * @param bodies reads the bodies of requests
  */
-final class SesSuppressions {
+record SesSuppressions(SubmissionEndpoints shared, SuppressionAccess access, SelfService bodies) {
   private static final String PATH = "/v2/email/suppression/addresses";
   private static final String ADDRESS = "EmailAddress";
   private static final String REASON = "Reason";
@@ -35,19 +37,6 @@ final class SesSuppressions {
   private static final String BOUNCE = "BOUNCE";
   private static final String COMPLAINT = "COMPLAINT";
   private static final String REASONS = "must be " + BOUNCE + " or " + COMPLAINT;
-
-  private final SubmissionEndpoints shared;
-  private final SuppressionAccess access;
-  private final SelfService bodies;
-
-  /**
-   * @param bodies reads the bodies of requests
-   */
-  SesSuppressions(SubmissionEndpoints shared, SuppressionAccess access, SelfService bodies) {
-    this.shared = shared;
-    this.access = access;
-    this.bodies = bodies;
-  }
 
   /** Registers the calls with a server. */
   void register(ServerBuilder server) {

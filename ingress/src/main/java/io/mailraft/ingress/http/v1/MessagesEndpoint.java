@@ -18,15 +18,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** POST /v1/messages: submits a message in JSON. */
-final class MessagesEndpoint implements RefusalLog.Call {
-  private final HttpSubmissionContext context;
-  private final MessageSubmitter submitter;
-
-  MessagesEndpoint(HttpSubmissionContext context, MessageSubmitter submitter) {
-    this.context = context;
-    this.submitter = submitter;
-  }
-
+record MessagesEndpoint(HttpSubmissionContext context, MessageSubmitter submitter)
+    implements RefusalLog.Call {
   @Override
   public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     QueryParameters.of(exchange);

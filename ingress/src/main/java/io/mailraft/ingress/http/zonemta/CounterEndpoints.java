@@ -22,17 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The counters cover the mail that the client may read, and are exact at the log position that this
  * node has applied.
  */
-final class CounterEndpoints {
-  private final QueueAccess access;
-  private final ZoneNames zones;
-  private final InstantSource clock;
-
-  CounterEndpoints(QueueAccess access, ZoneNames zones, InstantSource clock) {
-    this.access = access;
-    this.zones = zones;
-    this.clock = clock;
-  }
-
+record CounterEndpoints(QueueAccess access, ZoneNames zones, InstantSource clock) {
   void zone(HttpCall exchange) throws IOException, QueueException {
     counter(exchange, zone(exchange, zones.requireKnown(exchange, exchange.path("zone"))));
   }

@@ -19,17 +19,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /** Calls to change a delivery: DELETE /message/{id}/{seq} cancels it, PUT retries it now. */
-final class DeliveryOperationEndpoints {
-  private final QueueAccess access;
-  private final boolean trusted;
-  private final InstantSource clock;
-
-  DeliveryOperationEndpoints(QueueAccess access, boolean trusted, InstantSource clock) {
-    this.access = access;
-    this.trusted = trusted;
-    this.clock = clock;
-  }
-
+record DeliveryOperationEndpoints(QueueAccess access, boolean trusted, InstantSource clock) {
   void cancel(HttpCall exchange) throws IOException, QueueException {
     OpenMessage message = MessageLookup.findForOperation(exchange, access, "cancel");
     String reason = "cancelled by " + ApiClient.of(exchange, trusted).describe();

@@ -13,14 +13,8 @@ import java.io.OutputStream;
 import java.util.OptionalLong;
 
 /** GET /fetch/{id}: returns a stored message, or only its body with {@code ?body=yes}. */
-final class FetchEndpoint implements BlockingCalls.Call {
+record FetchEndpoint(QueueAccess access) implements BlockingCalls.Call {
   private static final MediaType RFC822 = MediaType.create("message", "rfc822");
-
-  private final QueueAccess access;
-
-  FetchEndpoint(QueueAccess access) {
-    this.access = access;
-  }
 
   @Override
   public void serve(HttpCall exchange) throws IOException, QueueException {

@@ -23,17 +23,9 @@ import java.util.HexFormat;
 import java.util.List;
 
 /** GET /message/{id}: details of a message and its open deliveries. */
-final class MessageEndpoint implements BlockingCalls.Call {
+record MessageEndpoint(QueueAccess access, HeapBudget budget) implements BlockingCalls.Call {
   /** Usual deliveries of one page need no reservation of heap. */
   private static final int DELIVERIES_PAGE = 100;
-
-  private final QueueAccess access;
-  private final HeapBudget budget;
-
-  MessageEndpoint(QueueAccess access, HeapBudget budget) {
-    this.access = access;
-    this.budget = budget;
-  }
 
   @Override
   public void serve(HttpCall exchange) throws IOException, QueueException {

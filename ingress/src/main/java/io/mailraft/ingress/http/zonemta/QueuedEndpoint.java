@@ -16,15 +16,7 @@ import io.mailraft.queue.query.QueueBrowser.State;
 import java.io.IOException;
 
 /** GET /queued/{type}/{zone}: lists the deliveries of a zone, page by page. */
-final class QueuedEndpoint implements BlockingCalls.Call {
-  private final QueueAccess access;
-  private final ZoneNames zones;
-
-  QueuedEndpoint(QueueAccess access, ZoneNames zones) {
-    this.access = access;
-    this.zones = zones;
-  }
-
+record QueuedEndpoint(QueueAccess access, ZoneNames zones) implements BlockingCalls.Call {
   @Override
   public void serve(HttpCall exchange) throws IOException, QueueException {
     String type = exchange.path("type");

@@ -18,15 +18,7 @@ import io.mailraft.runtime.memory.HeapReservation;
 import java.io.IOException;
 
 /** POST /send: submits a message in JSON. */
-final class SendEndpoint implements RefusalLog.Call {
-  private final HttpSubmissionContext context;
-  private final Spool spools;
-
-  SendEndpoint(HttpSubmissionContext context, Spool spools) {
-    this.context = context;
-    this.spools = spools;
-  }
-
+record SendEndpoint(HttpSubmissionContext context, Spool spools) implements RefusalLog.Call {
   @Override
   public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     RequestPreconditions.json(exchange, context);

@@ -21,13 +21,7 @@ import java.io.IOException;
 /**
  * POST /send-raw: submits a complete message. The envelope is in the query or in the header fields.
  */
-final class SendRawEndpoint implements RefusalLog.Call {
-  private final HttpSubmissionContext context;
-
-  SendRawEndpoint(HttpSubmissionContext context) {
-    this.context = context;
-  }
-
+record SendRawEndpoint(HttpSubmissionContext context) implements RefusalLog.Call {
   @Override
   public void serve(HttpCall exchange, RefusalLog log) throws IOException, QueueException {
     RequestPreconditions.check(

@@ -33,19 +33,10 @@ import java.util.Optional;
  * the entries of the client's account, or those for all mail if the client has no account. Entries
  * for one list are omitted, because the format cannot show their scope.
  */
-final class SuppressionListEndpoints {
+record SuppressionListEndpoints(
+    HttpSubmissionContext context, Spool spools, SuppressionAccess access) {
   private static final int BODY_BYTES_MAX = 16 << 10;
   private static final int TEXT_CHARS_MAX = 1_000;
-
-  private final HttpSubmissionContext context;
-  private final Spool spools;
-  private final SuppressionAccess access;
-
-  SuppressionListEndpoints(HttpSubmissionContext context, Spool spools, SuppressionAccess access) {
-    this.context = context;
-    this.spools = spools;
-    this.access = access;
-  }
 
   void list(HttpCall exchange) throws IOException {
     Optional<String> account = Optional.of(access.writable(exchange, Optional.empty()));

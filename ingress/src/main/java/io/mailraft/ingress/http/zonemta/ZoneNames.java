@@ -20,17 +20,7 @@ import java.util.function.Supplier;
  * Zones that a client may know: those of the cluster document that it can use, and those in which
  * it still has open deliveries.
  */
-final class ZoneNames {
-  private final QueueAccess access;
-  private final HttpSubmissionContext context;
-  private final Supplier<Router> router;
-
-  ZoneNames(QueueAccess access, HttpSubmissionContext context, Supplier<Router> router) {
-    this.access = access;
-    this.context = context;
-    this.router = router;
-  }
-
+record ZoneNames(QueueAccess access, HttpSubmissionContext context, Supplier<Router> router) {
   /** Returns the counters of the client's deliveries in all of its zones, sorted by name. */
   Map<String, DeliveryCounts> counts(HttpCall exchange) throws ApiException, QueueException {
     Map<String, DeliveryCounts> counts = new TreeMap<>(access.zones(exchange));

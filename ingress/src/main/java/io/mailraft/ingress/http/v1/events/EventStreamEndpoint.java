@@ -29,8 +29,12 @@ import java.util.OptionalLong;
  *
  * <p>The id of an event is the log position after it in each shard, which is the same on every
  * node. A client that reconnects with this id, to any node, continues after that event.
+ *
+ * @param streamMax time after which a stream ends. The client reconnects, and its account and
+ *     rights are checked again
  */
-final class EventStreamEndpoint implements BlockingCalls.Call {
+record EventStreamEndpoint(QueueAccess access, EventJson events, Duration streamMax)
+    implements BlockingCalls.Call {
   private static final MediaType EVENTS = MediaType.create("text", "event-stream");
   private static final int PAGE_SIZE = 200;
 
@@ -39,20 +43,6 @@ final class EventStreamEndpoint implements BlockingCalls.Call {
 
   private static final String PREAMBLE = "retry: 1000\n\n";
   private static final String GAP = "event: gap\ndata: {}\n\n";
-
-  private final QueueAccess access;
-  private final EventJson events;
-  private final Duration streamMax;
-
-  /**
-   * @param streamMax time after which a stream ends. The client reconnects, and its account and
-   *     rights are checked again
-   */
-  EventStreamEndpoint(QueueAccess access, EventJson events, Duration streamMax) {
-    this.access = access;
-    this.events = events;
-    this.streamMax = streamMax;
-  }
 
   @Override
   public void serve(HttpCall exchange) throws IOException, QueueException {

@@ -36,22 +36,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Calls GET /v1/messages, /v1/messages/{id}, /v1/messages/{id}/events and /v1/estimate. */
-final class MessageEndpoints {
+record MessageEndpoints(QueueAccess access, HttpSubmissionContext context, EventJson events) {
   /** Usual deliveries of one page need no reservation of heap. */
   private static final int DELIVERIES_PAGE = 100;
 
   /** Deliveries of each found message whose states are counted. */
   private static final int COUNTED_MAX = 1_000;
-
-  private final QueueAccess access;
-  private final HttpSubmissionContext context;
-  private final EventJson events;
-
-  MessageEndpoints(QueueAccess access, HttpSubmissionContext context, EventJson events) {
-    this.context = context;
-    this.access = access;
-    this.events = events;
-  }
 
   void message(HttpCall exchange) throws IOException {
     QueryParameters.of(exchange);

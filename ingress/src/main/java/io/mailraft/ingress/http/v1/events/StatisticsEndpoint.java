@@ -21,17 +21,11 @@ import java.io.OutputStream;
 import java.util.OptionalLong;
 
 /** GET /v1/statistics and /v1/statistics.csv: counts of the mail that the client may read. */
-final class StatisticsEndpoint {
+record StatisticsEndpoint(QueueAccess access) {
   private static final MediaType CSV = MediaType.parse("text/csv; charset=utf-8");
 
   /** Heap of a response for each byte of its protobuf form. */
   private static final int HEAP_FACTOR = 20;
-
-  private final QueueAccess access;
-
-  StatisticsEndpoint(QueueAccess access) {
-    this.access = access;
-  }
 
   void json(HttpCall exchange) throws IOException {
     GetStatisticsResponse response = read(exchange, request(exchange, false));
