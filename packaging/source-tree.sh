@@ -51,6 +51,8 @@ build() {
   rm -f -- "$root"/torture/target/mailraft-torture-*.jar "$root"/testkit/target/mailraft-testkit-*.jar
   # Generated sources of removed protobuf messages would break the build.
   rm -rf -- "$root"/*/target/generated-sources "$root"/*/target/protobuf-maven-plugin
+  # Maven keeps the copy of a removed resource, and a provider of a service that no longer exists would stop the node.
+  rm -rf -- "$root"/*/target/classes/META-INF/services
   touch -- "$home/building"
   if ! (cd -- "$root" && JAVA_HOME="$java_home" mvn -B "-Dbuild.commit=$(commit)" -Dstyle.color=never -Dmaven.test.skip=true -pl ops,torture -am package) 2>&1 </dev/null | show_progress; then
     # Before 3.9, Maven cannot even run the plugin that checks its version.
