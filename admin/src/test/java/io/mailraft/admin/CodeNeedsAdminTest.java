@@ -102,7 +102,8 @@ final class CodeNeedsAdminTest {
   @Test
   void i12_only_methods_for_admins_reach_the_readers_of_code_and_documents() throws Exception {
     Set<String> found = new TreeSet<>();
-    for (String module : List.of("admin", "feedback", "ingress", "node", "policy", "security")) {
+    for (String module :
+        List.of("admin", "events", "feedback", "http", "ingress", "node", "policy", "security")) {
       try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
         for (Path file : files.filter(Files::isRegularFile).toList()) {
           if (READS_CODE.matcher(Files.readString(file)).find()) {

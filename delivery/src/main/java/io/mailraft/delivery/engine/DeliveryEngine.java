@@ -35,6 +35,7 @@ import io.mailraft.delivery.schedule.claim.LimitedDomainMemory;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.delivery.smtp.ConnectionContext;
 import io.mailraft.delivery.smtp.HostFailureCache;
 import io.mailraft.delivery.smtp.LearnedLimits;
 import io.mailraft.delivery.smtp.ReceivedHeader;
@@ -181,7 +182,7 @@ public final class DeliveryEngine implements AutoCloseable {
     this.connector =
         new SocketConnector(
             new MxResolver(dns, stsPolicies::of, domainCertificates),
-            new ConnectionAttempt.Context(
+            new ConnectionContext(
                 new HostAddressResolver(dns, sources, addresses),
                 sources,
                 new HostFailureCache(),
@@ -423,7 +424,7 @@ public final class DeliveryEngine implements AutoCloseable {
 
   /** Forgets the failures of hosts, DNS, TLS and logins, so that waiting mail is tried at once. */
   public void forgetFailures() {
-    ConnectionAttempt.Context context = connector.context();
+    ConnectionContext context = connector.context();
     dns.forgetFailures();
     context.failures().clear();
     context.tlsHistory().forgetFailures();

@@ -10,16 +10,22 @@ import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.Zone;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.delivery.smtp.ConnectionContext;
 import io.mailraft.delivery.smtp.Connector;
+import io.mailraft.delivery.smtp.HostConnection;
+import io.mailraft.delivery.smtp.Recipient;
+import io.mailraft.delivery.smtp.SmtpConnection;
+import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /** Connector with real sockets and name servers. */
-record SocketConnector(MxResolver routes, ConnectionAttempt.Context context, EventLoopGroup loops)
+record SocketConnector(MxResolver routes, ConnectionContext context, EventLoopGroup loops)
     implements Connector {
 
   @Override
@@ -43,6 +49,18 @@ record SocketConnector(MxResolver routes, ConnectionAttempt.Context context, Eve
         new ConnectionAttempt(context, target, source, loops.next(), remember, allowed, listener);
     attempt.start();
     return attempt;
+  }
+
+  @Override
+  public <R extends Recipient> HostConnection.Transaction<R> transaction(
+      HostConnection connection,
+      String site,
+      SmtpTransaction.Listener<R> listener,
+      SmtpTransaction.Context shared,
+      List<R> recipients,
+      boolean reused) {
+    return new SmtpTransaction<>(
+        (SmtpConnection) connection, site, listener, shared, recipients, reused);
   }
 
   /** Starts a connection without mail, with a timeout for each address. */

@@ -2,6 +2,7 @@ package io.mailraft.delivery.reach;
 
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
+import io.mailraft.delivery.smtp.ConnectionContext;
 import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.netty.channel.EventLoop;
@@ -17,10 +18,7 @@ public final class TestConnection implements ConnectionAttempt.Listener {
   private final ConnectionAttempt attempt;
 
   private TestConnection(
-      ConnectionAttempt.Context context,
-      ConnectionAttempt.Target target,
-      Source source,
-      EventLoop loop) {
+      ConnectionContext context, ConnectionAttempt.Target target, Source source, EventLoop loop) {
     // The lease does not matter, because no mail is sent.
     this.attempt =
         new ConnectionAttempt(
@@ -29,7 +27,7 @@ public final class TestConnection implements ConnectionAttempt.Listener {
 
   /** Starts a test, with a timeout for each address. Its result never completes exceptionally. */
   public static CompletableFuture<ConnectionCheck.Result> start(
-      ConnectionAttempt.Context context,
+      ConnectionContext context,
       ConnectionAttempt.Target target,
       Source source,
       EventLoop loop,

@@ -1,6 +1,7 @@
 package io.mailraft.delivery.schedule;
 
-import io.mailraft.delivery.schedule.PooledConnection.State;
+import io.mailraft.delivery.schedule.counter.ConnectionCounts;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.Turns;
@@ -78,7 +79,7 @@ final class ConnectionScheduler {
   }
 
   private int closing() {
-    return counts.of(State.CLOSING);
+    return counts.of(ConnectionState.CLOSING);
   }
 
   /** Returns the number of connections that count towards the zone's limit. */
@@ -170,7 +171,7 @@ final class ConnectionScheduler {
           siteSource.get().onState(pooled, events.now());
           return Optional.of(pooled);
         }
-      } else if (site.counts().of(State.CLOSING) == 0) {
+      } else if (site.counts().of(ConnectionState.CLOSING) == 0) {
         // The site returns to the queue when this connection is closed.
         closeIdle(site.sources().stream().flatMap(one -> one.idle().stream()).limit(1).toList());
       }
@@ -265,12 +266,13 @@ final class ConnectionScheduler {
   }
 
   /** Changes the state of a connection. Events that arrive after its end change nothing. */
-  void enter(PooledConnection pooled, State next) {
+  void enter(PooledConnection pooled, ConnectionState next) {
     // A connection that closes gives its site nothing to do, unless it was about to take mail.
-    if (next != State.WAKING && (next != State.CLOSING || pooled.state() != State.IDLE)) {
+    if (next != ConnectionState.WAKING
+        && (next != ConnectionState.CLOSING || pooled.state() != ConnectionState.IDLE)) {
       events.changed(pooled.site());
     }
-    if (pooled.state() == next || pooled.state() == State.CLOSED) {
+    if (pooled.state() == next || pooled.state() == ConnectionState.CLOSED) {
       return;
     }
     if (idle.remove(pooled)) {
@@ -278,11 +280,11 @@ final class ConnectionScheduler {
     }
     pooled.enter(next);
     pooled.siteSource().onState(pooled, events.now());
-    if (next == State.IDLE) {
+    if (next == ConnectionState.IDLE) {
       idle.add(pooled);
       untested.remove(pooled.charge());
       limits.idle(pooled.charge().caps(), pooled);
-    } else if (next == State.CLOSED) {
+    } else if (next == ConnectionState.CLOSED) {
       all.remove(pooled);
       onCompleted(pooled);
       sources.keepOnly(pooled, List.of());
@@ -298,8 +300,8 @@ final class ConnectionScheduler {
   /** Closes those of the connections that are idle. */
   void closeIdle(List<PooledConnection> some) {
     for (PooledConnection pooled : some) {
-      if (pooled.state() == State.IDLE) {
-        enter(pooled, State.CLOSING);
+      if (pooled.state() == ConnectionState.IDLE) {
+        enter(pooled, ConnectionState.CLOSING);
         pooled.connection().execute(pooled.connection()::leave);
       }
     }

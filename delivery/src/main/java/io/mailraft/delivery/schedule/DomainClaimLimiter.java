@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -88,7 +89,7 @@ final class DomainClaimLimiter {
   private static final int SWEEP_MIN = 1024;
 
   /** What the limiter remembers of a site. */
-  static final class History {
+  private static final class History {
     /** Last time at which a cause of its own held the site back. */
     private Optional<Long> heldBackNanos = Optional.empty();
 
@@ -108,6 +109,7 @@ final class DomainClaimLimiter {
   /** Claims of the domains that are limited because their route lookups are slow. */
   private final Multiset<DomainClaims> slowLookups = HashMultiset.create();
 
+  private final Map<Site, History> histories = new WeakHashMap<>();
   private int sweepAt = SWEEP_MIN;
   private Optional<Integer> wanted = Optional.empty();
   private int limited;
@@ -133,6 +135,10 @@ final class DomainClaimLimiter {
       wanted = Optional.of(claims);
       demand.zoneDemand(zone, claims);
     }
+  }
+
+  private History history(Site site) {
+    return histories.computeIfAbsent(site, _ -> new History());
   }
 
   /** Returns the number of limited domains. */
@@ -245,10 +251,10 @@ final class DomainClaimLimiter {
    */
   List<ActiveClaim> arrived(Site site, List<ActiveClaim> newClaims, long nowNanos) {
     List<ActiveClaim> surplus = new ArrayList<>(0);
-    if (site.limitHistory().updatedNanos.filter(at -> nowNanos - at < UPDATE_NANOS).isEmpty()
+    if (history(site).updatedNanos.filter(at -> nowNanos - at < UPDATE_NANOS).isEmpty()
         && shortOfSends(site)
         && site.claims() > usable(site)) {
-      site.limitHistory().heldBackNanos = Optional.of(nowNanos);
+      history(site).heldBackNanos = Optional.of(nowNanos);
       updateLimit(site, false, nowNanos, surplus);
     }
     if (limited > 0) {
@@ -262,7 +268,7 @@ final class DomainClaimLimiter {
    * claims.
    */
   void onAllSourcesPaused(Site site, long nowNanos) {
-    site.limitHistory().heldBackNanos = Optional.of(nowNanos);
+    history(site).heldBackNanos = Optional.of(nowNanos);
     if (!site.route().fixed()) {
       updateLimit(site, true, nowNanos, new ArrayList<>(0));
     }
@@ -289,7 +295,7 @@ final class DomainClaimLimiter {
     boolean paused = state.paused() && !site.route().fixed();
     long changesBefore = changes;
     if (slow || paused || shortOfSends(site)) {
-      site.limitHistory().heldBackNanos = Optional.of(nowNanos);
+      history(site).heldBackNanos = Optional.of(nowNanos);
     }
     if (state.noConnections()) {
       limitToZero(site, nowNanos, surplus);
@@ -302,7 +308,7 @@ final class DomainClaimLimiter {
     if (site.domainClaims().isEmpty() && !site.hasWaiting()) {
       return Optional.empty();
     }
-    History history = site.limitHistory();
+    History history = history(site);
     history.quietReviews =
         changes == changesBefore && surplus.isEmpty() ? history.quietReviews + 1 : 0;
     return Optional.of(nowNanos + (REVIEW_NANOS << Math.min(history.quietReviews, QUIET_MAX)));
@@ -314,7 +320,7 @@ final class DomainClaimLimiter {
    * itself.
    */
   List<ActiveClaim> takeUnlimited(Site site, long nowNanos) {
-    boolean heldBack = site.limitHistory().heldBackNanos.filter(at -> at == nowNanos).isPresent();
+    boolean heldBack = history(site).heldBackNanos.filter(at -> at == nowNanos).isPresent();
     return heldBack
             && !site.route().fixed()
             && site.domainClaims().stream().anyMatch(one -> !one.limit().isSet())
@@ -350,12 +356,12 @@ final class DomainClaimLimiter {
   }
 
   private boolean isHeldBack(Site site, long nowNanos) {
-    if (site.limitHistory().heldBackNanos.isEmpty()) {
+    if (history(site).heldBackNanos.isEmpty()) {
       return false;
     }
     int relapses =
         site.domainClaims().stream().mapToInt(one -> one.limit().relapses()).max().orElse(0);
-    return nowNanos - site.limitHistory().heldBackNanos.get()
+    return nowNanos - history(site).heldBackNanos.get()
         < DomainLimit.CALM_NANOS << Math.min(relapses, RELAPSES_MAX);
   }
 
@@ -402,7 +408,7 @@ final class DomainClaimLimiter {
 
   /** Updates the limit of each domain of a site and removes the claims above it. */
   private void updateLimit(Site site, boolean paused, long nowNanos, List<ActiveClaim> surplus) {
-    site.limitHistory().updatedNanos = Optional.of(nowNanos);
+    history(site).updatedNanos = Optional.of(nowNanos);
     double share = usable(site) / Math.max(1, site.domainClaims().size());
     boolean sharedRate = waitsForSharedRate(site);
     boolean unthrottled = Double.isInfinite(share);

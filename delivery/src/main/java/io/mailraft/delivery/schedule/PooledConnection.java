@@ -1,12 +1,17 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.config.value.TlsLevel;
+import io.mailraft.config.zone.ZoneSecurity;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.counter.ConnectionCounts;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.Connector;
 import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -22,27 +27,15 @@ final class PooledConnection implements ConnectionLimits.Holder {
   /** As in Postfix. A new connection follows changes of DNS, secrets and the preferred host. */
   private static final long REUSE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** States of a connection. docs/internals/scheduler.md shows their transitions. */
-  enum State {
-    /** The attempt to connect is in progress. */
-    OPENING,
-    /** The connection has a transaction, or selects its next one. */
-    ACTIVE,
-    /** The connection closes after its transaction, because its host refuses mail. */
-    RETIRING,
-    IDLE,
-    /** The connection was idle, and takes a message when its event loop gets to it. */
-    WAKING,
-    CLOSING,
-    CLOSED
-  }
+  /** Configured protection of a connection. The connection closes after these settings change. */
+  record Protection(TlsLevel tls, ZoneSecurity security) {}
 
   private final SiteSource siteSource;
   private final ConnectionCounts ofZone;
   private final ConnectionCharge charge;
-  private final ZonePlan.Protection protection;
+  private final Protection protection;
   private final boolean ahead;
-  private State state = State.OPENING;
+  private ConnectionState state = ConnectionState.OPENING;
   private Connector.@Nullable Attempt attempt;
   private @Nullable HostConnection connection;
   private long openedNanos;
@@ -63,7 +56,7 @@ final class PooledConnection implements ConnectionLimits.Holder {
       SiteSource siteSource,
       ConnectionCounts ofZone,
       ConnectionCharge charge,
-      ZonePlan.Protection protection) {
+      Protection protection) {
     this.siteSource = siteSource;
     this.ofZone = ofZone;
     this.charge = charge;
@@ -73,9 +66,10 @@ final class PooledConnection implements ConnectionLimits.Holder {
   }
 
   private void count(int change) {
-    ofZone.add(this, change);
-    site().counts().add(this, change);
-    siteSource.counts().add(this, change);
+    for (ConnectionCounts counts : List.of(ofZone, site().counts(), siteSource.counts())) {
+      counts.add(
+          change, state, connection != null && connection.encrypted(), isProven(), ended > 0);
+    }
   }
 
   private void change(Runnable change) {
@@ -84,12 +78,12 @@ final class PooledConnection implements ConnectionLimits.Holder {
     count(1);
   }
 
-  State state() {
+  ConnectionState state() {
     return state;
   }
 
   /** Called by {@link ConnectionScheduler#enter}. */
-  void enter(State next) {
+  void enter(ConnectionState next) {
     change(() -> state = next);
   }
 
@@ -97,7 +91,7 @@ final class PooledConnection implements ConnectionLimits.Holder {
     attempt = started;
   }
 
-  /** Returns the attempt. The state must be {@link State#OPENING}. */
+  /** Returns the attempt. The state must be {@link ConnectionState#OPENING}. */
   Connector.Attempt attempt() {
     return Objects.requireNonNull(attempt);
   }
@@ -126,7 +120,7 @@ final class PooledConnection implements ConnectionLimits.Holder {
   }
 
   /** Returns the settings under which the connection was opened. */
-  ZonePlan.Protection protection() {
+  Protection protection() {
     return protection;
   }
 
@@ -140,18 +134,9 @@ final class PooledConnection implements ConnectionLimits.Holder {
     return nowNanos - openedNanos >= REUSE_NANOS;
   }
 
-  boolean isEncrypted() {
-    return connection != null && connection.encrypted();
-  }
-
   /** Returns whether the host has answered MAIL. The connection's event loop needs no lock. */
   boolean isProven() {
     return mailReplies > 0;
-  }
-
-  /** Returns whether a transaction is over. */
-  boolean hasCompleted() {
-    return ended > 0;
   }
 
   /** Returns the number of transactions that have begun. */

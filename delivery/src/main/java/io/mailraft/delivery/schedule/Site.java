@@ -11,6 +11,8 @@ import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
+import io.mailraft.delivery.schedule.counter.ConnectionCounts;
+import io.mailraft.delivery.schedule.counter.TrafficMeter;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
@@ -84,7 +86,7 @@ final class Site {
   private final List<SiteSource> sources = new CopyOnWriteArrayList<>();
 
   private final ConnectionCounts counts = new ConnectionCounts();
-  private final DomainClaimLimiter.History limitHistory = new DomainClaimLimiter.History();
+
   private final Map<List<String>, SendPermitQueue.Entry> permitEntries = new LinkedHashMap<>(2);
   private final Set<DomainClaims> domainClaims = new LinkedHashSet<>();
   private final TrafficMeter traffic;
@@ -218,10 +220,6 @@ final class Site {
   /** Returns the mail of the last seconds, including that of domains with a site of their own. */
   TrafficMeter traffic() {
     return traffic;
-  }
-
-  DomainClaimLimiter.History limitHistory() {
-    return limitHistory;
   }
 
   /** Returns the waiting claims that may use any source. */

@@ -2,8 +2,8 @@ package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.delivery.outcome.OutcomeRecorder;
-import io.mailraft.delivery.schedule.PooledConnection.State;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.mail.smtp.SmtpReply;
@@ -160,7 +160,7 @@ final class SiteDispatcher {
               .filter(one ->
                   one.silentNanos(events.now()) >= DOT_SILENCE_NANOS
                       && !pooled.site().route().fixed());
-      if (pooled.state() == State.OPENING) {
+      if (pooled.state() == ConnectionState.OPENING) {
         pooled.attempt().endIfSilent();
       } else if (silent.isPresent() && silent.get().awaitsDotReply()) {
         scheduler.onStalled(pooled);

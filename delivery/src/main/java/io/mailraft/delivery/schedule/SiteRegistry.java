@@ -9,6 +9,7 @@ import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
 import io.mailraft.delivery.schedule.claim.DomainClaims;
+import io.mailraft.delivery.schedule.counter.TrafficMeter;
 import io.mailraft.delivery.smtp.RefusingHost;
 import io.mailraft.runtime.flow.Priority;
 import io.mailraft.runtime.flow.Sender;

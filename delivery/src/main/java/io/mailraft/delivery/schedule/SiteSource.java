@@ -4,6 +4,10 @@ import io.mailraft.config.receiver.ReceiverAction;
 import io.mailraft.delivery.Claim;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.schedule.claim.ClaimQueue;
+import io.mailraft.delivery.schedule.counter.ConnectionCounts;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
+import io.mailraft.delivery.schedule.counter.RefusalWitnesses;
+import io.mailraft.delivery.schedule.counter.TransactionTime;
 import io.mailraft.delivery.schedule.limit.ConcurrencyWindow;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
@@ -170,7 +174,7 @@ final class SiteSource implements ConnectionLimits.Claimant {
   /** Returns the progress of the connections that are being opened. */
   Stream<ConnectionAttempt.Progress> attempts() {
     return connections.stream()
-        .filter(pooled -> pooled.state() == PooledConnection.State.OPENING)
+        .filter(pooled -> pooled.state() == ConnectionState.OPENING)
         .map(pooled -> pooled.attempt().progress());
   }
 

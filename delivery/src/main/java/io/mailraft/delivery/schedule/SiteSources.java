@@ -5,6 +5,7 @@ import io.mailraft.config.receiver.Throttle;
 import io.mailraft.config.value.SitePattern;
 import io.mailraft.config.zone.WarmUpKey;
 import io.mailraft.delivery.route.Source;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.schedule.limit.ConnectionCharge;
 import io.mailraft.delivery.schedule.limit.ConnectionLimits;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
@@ -222,7 +223,7 @@ final class SiteSources {
         limits.busy(before, pooled);
         limits.recount(before, after);
         pooled.charge().caps(after);
-        if (pooled.state() == PooledConnection.State.IDLE) {
+        if (pooled.state() == ConnectionState.IDLE) {
           limits.idle(after, pooled);
         }
       }

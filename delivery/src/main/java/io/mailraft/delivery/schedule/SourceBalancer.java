@@ -4,7 +4,8 @@ import com.google.common.collect.Iterables;
 import io.mailraft.config.zone.ZonePool;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.delivery.route.SourceRotation;
-import io.mailraft.delivery.schedule.PooledConnection.State;
+import io.mailraft.delivery.schedule.counter.ConnectionCounts;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.runtime.flow.Priority;
 import java.util.ArrayList;
@@ -128,7 +129,7 @@ final class SourceBalancer {
 
   /** Returns the sources of a site in the order in which their idle connections get mail. */
   Iterable<SiteSource> inTurn(Site site) {
-    if (site.sources().size() <= 1 || site.counts().of(State.IDLE) <= 1) {
+    if (site.sources().size() <= 1 || site.counts().of(ConnectionState.IDLE) <= 1) {
       return site.sources();
     }
     Set<SiteSource> all = new LinkedHashSet<>();
@@ -273,7 +274,7 @@ final class SourceBalancer {
    * They say nothing about the site, so they must not prevent connections from other sources.
    */
   private int hangingAttempts(Site site) {
-    if (site.counts().opening() == 0) {
+    if (site.counts().opening() == 0 || site.sources().size() <= 1) {
       return 0;
     }
     OptionalLong usual =
@@ -321,7 +322,7 @@ final class SourceBalancer {
       SiteSource other = position.siteSource();
       if (!other.blocked()
           && (!other.idle().isEmpty()
-              || site.shared().messages() <= other.counts().of(State.WAKING))) {
+              || site.shared().messages() <= other.counts().of(ConnectionState.WAKING))) {
         return true;
       }
       if (position.owed() - positions.get(rank).owed() > NEW_CONNECTION_LAG
@@ -360,9 +361,9 @@ final class SourceBalancer {
     }
     // One free connection makes room for the new one.
     int othersFree =
-        site.counts().of(State.IDLE)
-            + site.counts().of(State.CLOSING)
-            - (free.state() == State.IDLE ? 1 : 0);
+        site.counts().of(ConnectionState.IDLE)
+            + site.counts().of(ConnectionState.CLOSING)
+            - (free.state() == ConnectionState.IDLE ? 1 : 0);
     return mayOpen && othersFree == 0 && !other.blocked() && !slowSources(site).test(other);
   }
 

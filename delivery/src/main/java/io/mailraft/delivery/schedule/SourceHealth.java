@@ -1,5 +1,6 @@
 package io.mailraft.delivery.schedule;
 
+import io.mailraft.delivery.schedule.counter.RefusalWitnesses;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.time.Duration;

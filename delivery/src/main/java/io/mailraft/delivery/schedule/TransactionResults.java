@@ -4,9 +4,9 @@ import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.delivery.outcome.PendingOutcomes;
 import io.mailraft.delivery.reply.Classification;
-import io.mailraft.delivery.schedule.PooledConnection.State;
-import io.mailraft.delivery.schedule.RefusalWitnesses.Reach;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
+import io.mailraft.delivery.schedule.counter.RefusalWitnesses.Reach;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.delivery.smtp.RefusingHost;
@@ -97,7 +97,7 @@ final class TransactionResults implements SmtpTransaction.Listener<ActiveClaim> 
 
   private void retire() {
     connection.avoidHost(pooled.site().name());
-    zone.scheduler().enter(pooled, State.RETIRING);
+    zone.scheduler().enter(pooled, ConnectionState.RETIRING);
   }
 
   /** One recipient can be the cause, so the source is not paused. */

@@ -10,9 +10,9 @@ import io.mailraft.delivery.outcome.DeliveryMetrics;
 import io.mailraft.delivery.route.MxResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
-import io.mailraft.delivery.schedule.PooledConnection.State;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
 import io.mailraft.delivery.schedule.claim.OpenClaims;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.status.ClaimProgress;
@@ -282,7 +282,7 @@ public final class Zone implements DeliveryMetrics.ZoneGauges {
       if (hasLentAll()) {
         // A spare node waits for their share. With dropped packets, they would last for minutes.
         scheduler.all().stream()
-            .filter(pooled -> pooled.state() == State.OPENING)
+            .filter(pooled -> pooled.state() == ConnectionState.OPENING)
             .forEach(pooled -> pooled.attempt().giveWay());
       }
     });
@@ -304,11 +304,11 @@ public final class Zone implements DeliveryMetrics.ZoneGauges {
    * would keep its mail, and its share of the limits, until a timeout.
    */
   private static void endIfAddressHasLeft(PooledConnection pooled) {
-    if (pooled.state() == State.OPENING) {
+    if (pooled.state() == ConnectionState.OPENING) {
       pooled.attempt().endIfAddressHasLeft();
     } else if (pooled.connection().hasLostAddress()) {
       pooled.withTransaction(transaction -> transaction.stop(ADDRESS_LEFT));
-      if (pooled.state() == State.IDLE) {
+      if (pooled.state() == ConnectionState.IDLE) {
         pooled.connection().execute(() -> pooled.connection().lose(ADDRESS_LEFT, false));
       }
     }

@@ -3,8 +3,8 @@ package io.mailraft.delivery.schedule;
 import io.mailraft.config.receiver.ReceiverKey;
 import io.mailraft.delivery.reach.NoAnswer;
 import io.mailraft.delivery.reply.Classification;
-import io.mailraft.delivery.schedule.PooledConnection.State;
 import io.mailraft.delivery.schedule.claim.ActiveClaim;
+import io.mailraft.delivery.schedule.counter.ConnectionState;
 import io.mailraft.delivery.schedule.limit.SendPermitQueue;
 import io.mailraft.delivery.smtp.AttemptRoute;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
@@ -119,7 +119,7 @@ final class ZoneConnections {
             SiteSource siteSource = pooled.siteSource();
             long pauseNanos = now - pooled.attempt().progress().sinceNanos();
             pooled.onConnected(connection, now);
-            scheduler.enter(pooled, State.ACTIVE);
+            scheduler.enter(pooled, ConnectionState.ACTIVE);
             site.onConnected();
             siteSource.health().onOpened(connection.localAddress());
             siteSource.health().greetingNanos(pauseNanos);
@@ -151,7 +151,7 @@ final class ZoneConnections {
       events.run(() -> {
         Optional<String> local = pooled.attempt().connectedFrom();
         local.ifPresent(pooled.siteSource().health()::onOpened);
-        scheduler.enter(pooled, State.CLOSED);
+        scheduler.enter(pooled, ConnectionState.CLOSED);
         if (local.isPresent()
             && failure != ConnectionAttempt.Failure.PROXY
             && !NoAnswer.isReason(reply)) {
@@ -170,14 +170,14 @@ final class ZoneConnections {
     @Override
     public void onLeaseLost(SmtpReply reason) {
       events.run(() -> {
-        scheduler.enter(pooled, State.CLOSED);
+        scheduler.enter(pooled, ConnectionState.CLOSED);
         events.outcomes().returned(site.takeIf(claim -> !planner.alive(claim)), reason);
       });
     }
   }
 
   private void onClosed(PooledConnection pooled) {
-    scheduler.enter(pooled, State.CLOSED);
+    scheduler.enter(pooled, ConnectionState.CLOSED);
     var _ = pooled.endTransaction(events.now());
     if (pooled.transactions() == 0) {
       pooled.siteSource().delayReopen(events.now());
@@ -192,7 +192,7 @@ final class ZoneConnections {
           left > 0 && !siteSource.idle().isEmpty() && hasWork(siteSource.idle().getLast());
           left--) {
         PooledConnection pooled = siteSource.idle().getLast();
-        scheduler.enter(pooled, State.WAKING);
+        scheduler.enter(pooled, ConnectionState.WAKING);
         pooled.connection().execute(() -> proceed(pooled, false, false));
       }
     }
@@ -253,12 +253,12 @@ final class ZoneConnections {
     SiteSource siteSource = pooled.siteSource();
     HostConnection connection = pooled.connection();
     boolean hasAnswered = pooled.endTransaction(now);
-    if (pooled.state() == State.CLOSED || connection.over()) {
-      scheduler.enter(pooled, State.CLOSING);
+    if (pooled.state() == ConnectionState.CLOSED || connection.over()) {
+      scheduler.enter(pooled, ConnectionState.CLOSING);
       return () -> {};
     }
-    boolean retires = pooled.state() == State.RETIRING;
-    scheduler.enter(pooled, State.ACTIVE);
+    boolean retires = pooled.state() == ConnectionState.RETIRING;
+    scheduler.enter(pooled, ConnectionState.ACTIVE);
     if (hasAnswered) {
       handovers.onAnswer(pooled.site(), pooled.charge().host());
       scheduler.onCompleted(pooled);
@@ -276,12 +276,12 @@ final class ZoneConnections {
         connection.idle(
             pooled.site().settings().get(ReceiverKey.IDLE_TIMEOUT),
             () -> events.handle(() -> staysOpen(pooled)));
-        scheduler.enter(pooled, State.IDLE);
+        scheduler.enter(pooled, ConnectionState.IDLE);
         pooled.site().endWaitingForHost(now);
         return () -> {};
       }
     }
-    scheduler.enter(pooled, State.CLOSING);
+    scheduler.enter(pooled, ConnectionState.CLOSING);
     return connection::leave;
   }
 
@@ -315,9 +315,10 @@ final class ZoneConnections {
     scheduler.balancer().onSent(pooled.siteSource());
     var results = new TransactionResults(zone, this, failures, refusals, pooled);
     var transaction =
-        pooled
-            .connection()
+        resources
+            .connector()
             .transaction(
+                pooled.connection(),
                 site.name(),
                 results,
                 resources.transactionContext(),
@@ -330,12 +331,12 @@ final class ZoneConnections {
   /** Called at the idle timeout. A connection stays for sends that last only for a moment. */
   private boolean staysOpen(PooledConnection pooled) {
     boolean stays =
-        pooled.state() != State.CLOSING
+        pooled.state() != ConnectionState.CLOSING
             && pooled.siteSource().keepsConnectionReady(events.now())
             && pooled.siteSource().counts().connected() == 1
             && zone.sources().permitEntry(pooled).filter(SendPermitQueue.Entry::waits).isPresent();
     if (!stays) {
-      scheduler.enter(pooled, State.CLOSING);
+      scheduler.enter(pooled, ConnectionState.CLOSING);
     }
     return stays;
   }

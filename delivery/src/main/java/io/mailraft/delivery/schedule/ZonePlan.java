@@ -1,7 +1,6 @@
 package io.mailraft.delivery.schedule;
 
 import io.mailraft.config.receiver.ReceiverKey;
-import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.PoolSource;
 import io.mailraft.config.zone.ReceiverResolver;
 import io.mailraft.config.zone.ZoneConfig;
@@ -23,9 +22,6 @@ final class ZonePlan {
   static final SmtpReply CHANGED = SmtpReply.of(451, "4.3.5", "The zone has changed");
   static final SmtpReply UNSERVED =
       SmtpReply.of(451, "4.3.2", "This node has no share of the zone's connection limit");
-
-  /** Configured protection of a connection. The connection closes after these settings change. */
-  record Protection(TlsLevel tls, ZoneSecurity security) {}
 
   private final Connector connector;
   private final SourcePool pool;
@@ -78,9 +74,9 @@ final class ZonePlan {
     return overflow;
   }
 
-  Protection protection(Site site) {
+  PooledConnection.Protection protection(Site site) {
     ZoneSecurity security = config().security();
-    return new Protection(
+    return new PooledConnection.Protection(
         site.route().fixed() ? security.nextHopTls() : site.settings().get(ReceiverKey.TLS),
         security);
   }

@@ -6,13 +6,9 @@ import io.mailraft.config.receiver.ReplyAction;
 import io.mailraft.config.receiver.ReplyCategory;
 import io.mailraft.config.value.TlsLevel;
 import io.mailraft.config.zone.ZonePool;
-import io.mailraft.delivery.SecretReader;
 import io.mailraft.delivery.proxy.ForbiddenHostException;
 import io.mailraft.delivery.proxy.ProxyClient;
-import io.mailraft.delivery.proxy.ProxyClients;
 import io.mailraft.delivery.proxy.ProxyException;
-import io.mailraft.delivery.reply.ReplyClassifier;
-import io.mailraft.delivery.route.DefaultSources;
 import io.mailraft.delivery.route.HostAddressResolver;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
@@ -20,8 +16,6 @@ import io.mailraft.delivery.tls.CertificateCheck;
 import io.mailraft.delivery.tls.ClientCertificate;
 import io.mailraft.delivery.tls.TlsContexts;
 import io.mailraft.delivery.tls.TlsPolicy;
-import io.mailraft.delivery.tls.TlsPolicyResolver;
-import io.mailraft.delivery.trace.ConversationTracer;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.mail.socket.TcpKeepAlive;
 import io.netty.bootstrap.Bootstrap;
@@ -94,35 +88,6 @@ public final class ConnectionAttempt implements Connector.Attempt {
 
   private static final SmtpReply NO_SOCKET =
       SmtpReply.of(451, "4.3.2", "This node cannot open more sockets");
-
-  /** Resources that all attempts of an engine share. */
-  public record Context(
-      HostAddressResolver resolver,
-      DefaultSources sources,
-      HostFailureCache failures,
-      TlsContexts tls,
-      TlsPolicyResolver tlsPolicies,
-      TlsHistory tlsHistory,
-      SecretReader secrets,
-      ProxyClients proxies,
-      ReplyClassifier classifier,
-      ConversationTracer tracer) {
-
-    /** Returns the same resources for an attempt that also tries hosts which have failed lately. */
-    public Context withoutHistory() {
-      return new Context(
-          resolver,
-          sources,
-          new HostFailureCache(),
-          tls,
-          tlsPolicies,
-          new TlsHistory(),
-          secrets,
-          proxies,
-          classifier,
-          tracer);
-    }
-  }
 
   /** Receives the progress and exactly one result, on the event loop. */
   public interface Listener {
@@ -231,7 +196,7 @@ public final class ConnectionAttempt implements Connector.Attempt {
   private record SlowHost(
       InetAddress address, String hostName, TlsPolicy policy, Optional<SmtpLogin> login) {}
 
-  private final Context context;
+  private final ConnectionContext context;
   private final String siteName;
   private final Route.ToSite site;
   private final ReceiverSettings settings;
@@ -308,7 +273,7 @@ public final class ConnectionAttempt implements Connector.Attempt {
    * @param allowed checked before each connection is opened (I5)
    */
   public ConnectionAttempt(
-      Context context,
+      ConnectionContext context,
       Target target,
       Source source,
       EventLoop loop,

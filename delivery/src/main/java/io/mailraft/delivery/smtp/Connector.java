@@ -5,6 +5,7 @@ import io.mailraft.config.zone.ZoneConfig;
 import io.mailraft.delivery.route.Route;
 import io.mailraft.delivery.route.Source;
 import io.mailraft.mail.smtp.SmtpReply;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -38,6 +39,15 @@ public interface Connector {
 
   /** Returns why the proxy of a source has failed; empty if it works, or if there is none. */
   Optional<SmtpReply> proxyFailure(PoolSource source);
+
+  /** Creates a transaction. The parameters are those of {@link SmtpTransaction}. */
+  <R extends Recipient> HostConnection.Transaction<R> transaction(
+      HostConnection connection,
+      String site,
+      SmtpTransaction.Listener<R> listener,
+      SmtpTransaction.Context context,
+      List<R> recipients,
+      boolean reused);
 
   /** Starts an attempt. The parameters are those of {@link ConnectionAttempt}. */
   Attempt connect(

@@ -5,7 +5,6 @@ import io.mailraft.delivery.status.ClaimProgress;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -79,14 +78,6 @@ public interface HostConnection {
 
   /** Runs a task when the socket is closed. */
   void whenClosed(Runnable task);
-
-  /** Creates a transaction. The parameters are those of {@link SmtpTransaction}. */
-  <R extends Recipient> Transaction<R> transaction(
-      String site,
-      SmtpTransaction.Listener<R> listener,
-      SmtpTransaction.Context context,
-      List<R> recipients,
-      boolean reused);
 
   /**
    * Waits for work.

@@ -66,7 +66,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter implement
   private final TlsPolicy tlsPolicy;
   private final Optional<ProxyClient> proxy;
   private final Source origin;
-  private final ConnectionAttempt.Context shared;
+  private final ConnectionContext shared;
   private ConnectionPhase phase;
   private EhloCapabilities capabilities = EhloCapabilities.NONE;
   private boolean encrypted;
@@ -101,7 +101,7 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter implement
       Source origin,
       Peer peer,
       AttemptTimer attemptTimer,
-      ConnectionAttempt.Context shared) {
+      ConnectionContext shared) {
     this.shared = shared;
     this.origin = origin;
     this.tlsPolicy = peer.tlsPolicy();
@@ -268,16 +268,6 @@ public final class SmtpConnection extends ChannelInboundHandlerAdapter implement
   @Override
   public void whenClosed(Runnable task) {
     channel.closeFuture().addListener(_ -> task.run());
-  }
-
-  @Override
-  public <R extends Recipient> Transaction<R> transaction(
-      String site,
-      SmtpTransaction.Listener<R> listener,
-      SmtpTransaction.Context context,
-      List<R> recipients,
-      boolean reused) {
-    return new SmtpTransaction<>(this, site, listener, context, recipients, reused);
   }
 
   @Override

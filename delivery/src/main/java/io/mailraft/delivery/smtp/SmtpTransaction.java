@@ -206,7 +206,7 @@ public final class SmtpTransaction<R extends Recipient>
    * @param recipients recipients of one message, at least one
    * @param reused whether the connection has carried a transaction before
    */
-  SmtpTransaction(
+  public SmtpTransaction(
       SmtpConnection connection,
       String site,
       Listener<R> listener,

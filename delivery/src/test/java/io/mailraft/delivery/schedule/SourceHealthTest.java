@@ -3,7 +3,8 @@ package io.mailraft.delivery.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mailraft.config.receiver.ReplyCategory;
-import io.mailraft.delivery.schedule.RefusalWitnesses.Reach;
+import io.mailraft.delivery.schedule.counter.RefusalWitnesses;
+import io.mailraft.delivery.schedule.counter.RefusalWitnesses.Reach;
 import io.mailraft.mail.smtp.SmtpReply;
 import java.lang.ref.WeakReference;
 import java.time.Duration;

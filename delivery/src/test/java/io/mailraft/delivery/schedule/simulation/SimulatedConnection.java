@@ -284,13 +284,8 @@ final class SimulatedConnection implements Connector.Attempt, HostConnection {
     }
   }
 
-  @Override
-  public <R extends Recipient> Transaction<R> transaction(
-      String site,
-      SmtpTransaction.Listener<R> results,
-      SmtpTransaction.Context context,
-      List<R> recipients,
-      boolean reused) {
+  <R extends Recipient> Transaction<R> transaction(
+      SmtpTransaction.Listener<R> results, List<R> recipients) {
     Exchange<R> created = new Exchange<>(results, recipients);
     exchange = Optional.of(created);
     idle = false;

@@ -42,8 +42,10 @@ import io.mailraft.delivery.schedule.limit.SendPermitQueues;
 import io.mailraft.delivery.schedule.simulation.SimulatedHost.Kind;
 import io.mailraft.delivery.smtp.ConnectionAttempt;
 import io.mailraft.delivery.smtp.Connector;
+import io.mailraft.delivery.smtp.HostConnection;
 import io.mailraft.delivery.smtp.LearnedLimits;
 import io.mailraft.delivery.smtp.ReceivedHeader;
+import io.mailraft.delivery.smtp.Recipient;
 import io.mailraft.delivery.smtp.SmtpTransaction;
 import io.mailraft.mail.smtp.SmtpReply;
 import io.mailraft.runtime.flow.Flow;
@@ -374,6 +376,17 @@ final class Simulation implements Connector {
     host.connections.add(connection);
     invariants.onOpening(connection);
     return connection;
+  }
+
+  @Override
+  public <R extends Recipient> HostConnection.Transaction<R> transaction(
+      HostConnection connection,
+      String site,
+      SmtpTransaction.Listener<R> listener,
+      SmtpTransaction.Context context,
+      List<R> recipients,
+      boolean reused) {
+    return ((SimulatedConnection) connection).transaction(listener, recipients);
   }
 
   void onClosed(SimulatedConnection connection) {

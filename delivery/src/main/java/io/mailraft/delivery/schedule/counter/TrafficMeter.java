@@ -1,9 +1,9 @@
-package io.mailraft.delivery.schedule;
+package io.mailraft.delivery.schedule.counter;
 
 import java.time.Duration;
 
 /** Mail to a site in the last seconds. Guarded by the zone's lock. */
-final class TrafficMeter {
+public final class TrafficMeter {
   private static final int PARTS = 6;
   private static final long PART_NANOS = Duration.ofSeconds(3).toNanos();
   private static final double MINUTE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -16,17 +16,17 @@ final class TrafficMeter {
   private final long startNanos;
   private long part;
 
-  TrafficMeter(long nowNanos) {
+  public TrafficMeter(long nowNanos) {
     this.startNanos = nowNanos;
   }
 
   /** Counts recipients of a transaction that begins. */
-  void onSent(int recipients, long nowNanos) {
+  public void onSent(int recipients, long nowNanos) {
     sent[index(nowNanos)] += recipients;
   }
 
   /** Counts recipients that the site refused. */
-  void onRefused(int recipients, long nowNanos) {
+  public void onRefused(int recipients, long nowNanos) {
     refused[index(nowNanos)] += recipients;
   }
 
@@ -41,12 +41,12 @@ final class TrafficMeter {
   }
 
   /** Returns the sends per minute. They include refused ones that began before the meter. */
-  int sentPerMinute(long nowNanos) {
+  public int sentPerMinute(long nowNanos) {
     return perMinute(Math.max(sum(sent, nowNanos), sum(refused, nowNanos)), nowNanos);
   }
 
   /** Returns the sends per minute that the site did not refuse. */
-  int acceptedPerMinute(long nowNanos) {
+  public int acceptedPerMinute(long nowNanos) {
     return perMinute(Math.max(0, sum(sent, nowNanos) - sum(refused, nowNanos)), nowNanos);
   }
 

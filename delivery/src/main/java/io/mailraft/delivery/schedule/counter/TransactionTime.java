@@ -1,9 +1,9 @@
-package io.mailraft.delivery.schedule;
+package io.mailraft.delivery.schedule.counter;
 
 import java.util.concurrent.TimeUnit;
 
 /** Recent duration of the transactions of one source at one site. Guarded by the zone's lock. */
-final class TransactionTime {
+public final class TransactionTime {
   /** A measurement lasts for this time, plus a multiple of itself. */
   private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -17,13 +17,13 @@ final class TransactionTime {
   private int running;
   private long progressNanos;
 
-  void onBegin(long nowNanos) {
+  public void onBegin(long nowNanos) {
     if (running++ == 0) {
       progressNanos = nowNanos;
     }
   }
 
-  void onEnd(long beganNanos, long nowNanos) {
+  public void onEnd(long beganNanos, long nowNanos) {
     long nanos = Math.max(1, nowNanos - beganNanos);
     averageNanos = isMeasured(nowNanos) ? averageNanos + (nanos - averageNanos) / SMOOTHING : nanos;
     measuredNanos = nowNanos;
@@ -31,12 +31,12 @@ final class TransactionTime {
     running--;
   }
 
-  boolean isMeasured(long nowNanos) {
+  public boolean isMeasured(long nowNanos) {
     return averageNanos > 0 && nowNanos - measuredNanos < VALID_NANOS + VALID_FACTOR * averageNanos;
   }
 
   /** Returns the average, or the time in which no transaction has ended; 0 if both are unknown. */
-  long nanos(long nowNanos) {
+  public long nanos(long nowNanos) {
     return Math.max(
         isMeasured(nowNanos) ? averageNanos : 0, running > 0 ? nowNanos - progressNanos : 0);
   }

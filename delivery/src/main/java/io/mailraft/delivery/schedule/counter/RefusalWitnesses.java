@@ -1,4 +1,4 @@
-package io.mailraft.delivery.schedule;
+package io.mailraft.delivery.schedule.counter;
 
 import io.mailraft.config.receiver.AutomationRule;
 import io.mailraft.config.receiver.ReplyCategory;
@@ -12,9 +12,9 @@ import java.util.stream.LongStream;
  * Mailboxes and domains of one site that have refused mail from one source in a row. Only hashes
  * are kept, because addresses would need far more memory. Thread-safe.
  */
-final class RefusalWitnesses {
+public final class RefusalWitnesses {
   /** The mail that a refusal concerns. */
-  enum Reach {
+  public enum Reach {
     /** Only the refused delivery. */
     DELIVERY,
     /** All mail for the recipient domain. */
@@ -38,7 +38,7 @@ final class RefusalWitnesses {
   private long[] domains = NONE;
 
   /** Counts a refusal after RCPT or the content, and returns the mail that it concerns. */
-  synchronized Reach onRefused(ReplyCategory category, String domain, String mailbox) {
+  public synchronized Reach onRefused(ReplyCategory category, String domain, String mailbox) {
     long ofMailbox = mark(category, domain, mailbox);
     long ofDomain = mark(category, "", DomainName.registered(domain));
     mailboxes = with(mailboxes, ofMailbox);
@@ -52,7 +52,7 @@ final class RefusalWitnesses {
   }
 
   /** Called when the site has accepted a message for a domain. */
-  synchronized void onDelivered(String domain) {
+  public synchronized void onDelivered(String domain) {
     domains = NONE;
     forgetMailboxes(domain);
   }
@@ -62,7 +62,7 @@ final class RefusalWitnesses {
    *
    * @param domain the only domain of the pause; empty if it concerns the site
    */
-  synchronized void onPaused(Optional<String> domain) {
+  public synchronized void onPaused(Optional<String> domain) {
     if (domain.isPresent()) {
       forgetMailboxes(domain.get());
     } else {
