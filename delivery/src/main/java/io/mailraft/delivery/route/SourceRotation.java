@@ -80,7 +80,7 @@ public final class SourceRotation {
             .toArray();
     double unit =
         Math.max(
-            Arrays.stream(parts).reduce(0, LongMath::gcd),
+            (double) Arrays.stream(parts).reduce(0, LongMath::gcd),
             (double) Arrays.stream(parts).sum() / TURNS_MAX);
     this.turns =
         spread(Arrays.stream(parts).map(part -> Math.max(1, Math.round(part / unit))).toArray());
