@@ -86,11 +86,12 @@ final class SourceAffinity {
         .map(source -> sources.of(site, source));
   }
 
-  /** Returns a source from which a claim was not refused yet; empty if there is none. */
+  /** Returns the next source in turn from which a claim was not refused; empty if there is none. */
   Optional<SiteSource> otherSource(Site site, ActiveClaim activeClaim) {
-    return pool.sources().stream()
-        .filter(source ->
-            !activeClaim.refusedSources().contains(source) && sources.eligible(site, source))
+    Predicate<Source> untried = source -> !activeClaim.refusedSources().contains(source);
+    return pool.rotations().stream()
+        .map(rotation -> rotation.at(site.destination().receiver()))
+        .flatMap(credits -> credits.next(1, untried, one -> sources.eligible(site, one)).stream())
         .findFirst()
         .map(source -> sources.of(site, source));
   }

@@ -11,7 +11,6 @@ import io.mailraft.runtime.flow.Flow;
 import io.mailraft.runtime.flow.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Random;
@@ -42,7 +41,8 @@ public final class Campaign implements Runnable {
     large = simulation.hosts(6, Kind.HEALTHY);
     all.addAll(simulation.hosts(150, Kind.HEALTHY));
     Stream.generate(() -> simulation.host(Kind.HEALTHY, 1)).limit(40).forEach(all::add);
-    Arrays.stream(Kind.values()).forEach(kind -> all.addAll(simulation.hosts(3, kind)));
+    EnumSet.complementOf(EnumSet.of(Kind.BLOCKLISTING))
+        .forEach(kind -> all.addAll(simulation.hosts(3, kind)));
   }
 
   private int pick(int[] values) {

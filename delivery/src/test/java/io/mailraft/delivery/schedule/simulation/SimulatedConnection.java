@@ -326,18 +326,28 @@ final class SimulatedConnection implements Connector.Attempt, HostConnection {
           });
     }
 
+    private Optional<SmtpReply> refusal() {
+      return switch (host.kind) {
+        case GREYLISTING ->
+            Optional.of(SmtpReply.of(450, "4.2.0", "Greylisted for 300 seconds"))
+                .filter(_ -> first().attempts() == 0);
+        case BLOCKLISTING ->
+            Optional.of(SmtpReply.of(554, "5.7.1", "Client host blocked using zen.spamhaus.org"))
+                .filter(_ -> source.startsWith("10.0.0."));
+        case DEFERRING -> Optional.of(SmtpReply.of(451, "4.3.0", "Later"));
+        default -> Optional.empty();
+      };
+    }
+
     private void end() {
       exchange = Optional.empty();
-      boolean greylists = host.kind == Kind.GREYLISTING && first().attempts() == 0;
-      boolean accepts = !greylists && host.kind != Kind.DEFERRING;
+      Optional<SmtpReply> refusal = refusal();
+      boolean accepts = refusal.isEmpty();
       if (accepts) {
         host.delivered += recipients.size();
         results.onDelivered(recipients, SmtpReply.of(250, "2.0.0", "Ok"));
       } else {
-        SmtpReply reply =
-            greylists
-                ? SmtpReply.of(450, "4.2.0", "Greylisted for 300 seconds")
-                : SmtpReply.of(451, "4.3.0", "Later");
+        host.refused++;
         var context =
             new ReplyContext(
                 ReplyContext.Stage.RCPT,
@@ -345,7 +355,7 @@ final class SimulatedConnection implements Connector.Attempt, HostConnection {
                 List.of(),
                 List.of(),
                 List.of());
-        results.onRefused(recipients, reply.in(context));
+        results.onRefused(recipients, refusal.get().in(context));
       }
       results.onEnd(accepts, false);
     }

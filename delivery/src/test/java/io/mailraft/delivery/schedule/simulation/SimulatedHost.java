@@ -28,6 +28,8 @@ final class SimulatedHost {
     LIMITING(200, 300),
     /** Defers each recipient, and the domain has a second host. */
     DEFERRING(200, 300),
+    /** Refuses each recipient if the source is in 10.0.0.0/24. */
+    BLOCKLISTING(200, 300),
     /** Has no IPv6 address. */
     IPV4_ONLY(200, 300),
     /** The MX record leads to a name without an address. */
@@ -55,6 +57,7 @@ final class SimulatedHost {
   boolean hasFailed;
   int attempts;
   int opened;
+  int refused;
   int delivered;
 
   SimulatedHost(String domain, int address, Kind kind) {

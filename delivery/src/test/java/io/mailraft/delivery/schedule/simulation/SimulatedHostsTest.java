@@ -208,6 +208,17 @@ final class SimulatedHostsTest {
   }
 
   @Test
+  void refused_mail_continues_with_the_next_sources_in_turn() {
+    Simulation simulation = new Simulation(1, Settings.of(20).withPool(750, 1));
+    SimulatedHost host = simulation.host(Kind.BLOCKLISTING);
+    simulation.send(BULK, host, 150);
+    simulation.passUntil(ofMinutes(10), "all messages", () -> host.delivered == 150);
+    assertThat(host.refused).isLessThan(12 * 250);
+    assertThat(simulation.ends.stream().map(end -> ((Outcome.Delivered) end).source()).distinct())
+        .hasSizeGreaterThan(15);
+  }
+
+  @Test
   void each_source_of_a_large_pool_adds_its_own_rate() {
     Simulation simulation =
         new Simulation(
