@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PatchesTest {
   private static final Path PAGE = RatisBuild.ROOT.resolve("docs/internals/library-corrections.md");
   private static final Pattern SECTION =
-      Pattern.compile("(?m)^### ([a-z-]+)\n\n(?:Test: `(queue\\.[\\w.#]+)`|No test fails)");
+      Pattern.compile("(?m)^### ([a-z-]+)\n\n(?:Test: `(replication\\.[\\w.#]+)`|No test fails)");
 
   @TempDir Path directory;
 
