@@ -271,7 +271,11 @@ final class Invariants {
           site.sources().stream()
               .filter(one -> one.phase() instanceof SiteStatus.Ready && one.connections() == 0)
               .count();
-      boolean needsMany = plan().config().pool().hash() != PoolHash.NONE || site.waiting() > 0;
+      SimulatedHost host = simulation.hostNamed(site.hosts().getFirst());
+      boolean hasBacklog =
+          site.waiting() > 0
+              || simulation.queue.recordedDemand().limit("default", host.domain).isPresent();
+      boolean needsMany = hasBacklog && !isPlain(host);
       require(
           needsMany || ready <= STATES_MAX,
           "state",

@@ -235,6 +235,10 @@ final class Simulation implements Connector {
     return Objects.requireNonNull(hosts.get(claim.domain()));
   }
 
+  SimulatedHost hostNamed(String name) {
+    return Objects.requireNonNull(hosts.get(name.substring("mx.".length())));
+  }
+
   /** Queues messages with one recipient each. */
   void send(Flow flow, SimulatedHost host, int count) {
     var message =
@@ -367,9 +371,7 @@ final class Simulation implements Connector {
       boolean remember,
       BooleanSupplier allowed,
       ConnectionAttempt.Listener listener) {
-    SimulatedHost host =
-        Objects.requireNonNull(
-            hosts.get(target.site().hostNames().getFirst().substring("mx.".length())));
+    SimulatedHost host = hostNamed(target.site().hostNames().getFirst());
     var connection =
         new SimulatedConnection(this, host, source.text(), host.kind == Kind.DEFERRING, listener);
     connections.add(connection);
