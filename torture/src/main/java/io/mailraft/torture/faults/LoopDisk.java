@@ -293,6 +293,10 @@ public final class LoopDisk implements AutoCloseable {
       throw new InterruptedIOException("interrupted while unmounting " + directory);
     }
     mounted = false;
+    // A mount namespace that another test has created meanwhile has a copy of the mount, which
+    // keeps the file system alive. Removing the mount point ends all copies.
+    Files.delete(directory);
+    Files.createDirectory(directory);
   }
 
   private boolean tryUnmount() {

@@ -69,6 +69,22 @@ class LoopDiskTest {
   }
 
   @Test
+  void a_disk_revives_although_another_namespace_has_a_copy_of_its_mount() throws Exception {
+    try (LoopDisk disk = disk()) {
+      Process other = new ProcessBuilder("unshare", "--mount", "sh", "-c", "echo; cat").start();
+      try {
+        assertThat(other.inputReader().readLine()).isEmpty();
+        disk.readOnly();
+        disk.revive();
+        assertThat(Files.writeString(disk.directory().resolve("again"), "ok")).hasContent("ok");
+      } finally {
+        other.getOutputStream().close();
+        other.waitFor();
+      }
+    }
+  }
+
+  @Test
   void unmounting_without_a_power_cut_loses_nothing() throws Exception {
     try (LoopDisk disk = disk()) {
       Files.writeString(disk.directory().resolve("unsynced"), "kept");
